@@ -45,10 +45,10 @@ internal sealed class AgreementContext : IClientNetwork
     public Listing? Listing => field ??= Setup.Bootstrap.Mode.Proof == LossProof.Unlisted ? new(this) : null;
 
     /// <summary>When this node learned of the current voters.</summary>
-    public long EpochKnownSince { get; set; }
+    public Instant EpochKnownSince { get; set; }
 
     /// <summary>The time of the engine's next periodic check.</summary>
-    public long NextCheck { get; set; }
+    public Instant NextCheck { get; set; }
 
     /// <summary>The identity of the register that this node uses. None until the node knows a register. Only <see cref="EpochFollower"/> sets it.</summary>
     public HistoryId HistoryId { get; set; }
@@ -143,7 +143,7 @@ internal sealed class AgreementContext : IClientNetwork
     public Guid SuccessorListId(Guid parent) => BootstrapVote.ListOf(Setup, parent)?.Id ?? Guid.Empty;
 
     /// <summary>Makes the next periodic check run at this time at the latest.</summary>
-    public void CheckBy(long time) => NextCheck = Math.Min(NextCheck, time);
+    public void CheckBy(Instant time) => NextCheck = Instant.Min(NextCheck, time);
 
     public void Report(AgreementEventKind kind, string text) => Outbox.Events.Add(new AgreementEvent(kind, text));
 

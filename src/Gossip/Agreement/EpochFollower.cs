@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -20,7 +22,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// Joins the register that <see cref="AgreementSetup.Origin"/> names, unless the acceptor already knows a register. If this node is one of the first
     /// voters, it installs the initial value, which is the same on all of them.
     /// </summary>
-    public void JoinOrigin(long now)
+    public void JoinOrigin(Instant now)
     {
         if (context.Setup.Origin is not { } origin || !context.HistoryId.IsNone)
         {
@@ -38,7 +40,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     }
 
     /// <summary>Follows the epoch that this node's own acceptor has recorded.</summary>
-    public void FollowAcceptor(long now)
+    public void FollowAcceptor(Instant now)
     {
         if (context.Acceptor.FollowedRegister is { } followed)
         {
@@ -65,7 +67,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     }
 
     /// <summary>Follows the epochs that the members announce. Absent members come last, because their register may be gone.</summary>
-    public void FollowPeers(long now)
+    public void FollowPeers(Instant now)
     {
         foreach (var peer in context.Peers.Values.OrderByDescending(static peer => peer.IsPresent))
         {
@@ -77,7 +79,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     }
 
     /// <summary>Follows an epoch, if it is a later epoch of this node's register, or belongs to a register that this node may switch to.</summary>
-    public void Follow(long now, HistoryId historyId, Configuration configuration, AgreementPeer? source)
+    public void Follow(Instant now, HistoryId historyId, Configuration configuration, AgreementPeer? source)
     {
         if (historyId.IsNone)
         {
@@ -113,7 +115,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// Handles a voter that lost its storage before the first epoch of a new register opened. The register already exists and no second one may be created, so
     /// this node follows it anyway. If the register has lost its majority, a successor then replaces it.
     /// </summary>
-    public void FollowLostRegister(long now, AcceptorId lost)
+    public void FollowLostRegister(Instant now, AcceptorId lost)
     {
         if (context.HistoryId.IsNone && context.Proposer.OpeningValue is { } opening && opening.Configuration.Contains(lost))
         {
@@ -122,7 +124,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     }
 
     /// <summary>Makes this node's acceptor a voter of a bootstrap list. Returns false if the acceptor refuses.</summary>
-    public bool TryBind(long now, BootstrapList list, AcceptorId voter, HistoryId lost)
+    public bool TryBind(Instant now, BootstrapList list, AcceptorId voter, HistoryId lost)
     {
         if (context.Acceptor.Bind(list.Id, voter, RegisterValue.CreateInitial(list.Configuration, context.Setup.Format.Empty), lost) is not { } record)
         {
@@ -155,7 +157,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// Brings the proposer and the client to the same epoch, because either may learn of a later one first. The exception is a proposer that has returned to
     /// a sealed (finished) epoch in order to open the next one again: it stays in the sealed epoch.
     /// </summary>
-    public void Synchronize(long now)
+    public void Synchronize(Instant now)
     {
         if (context.Known is { } known && known.HistoryId.Incarnation == context.HistoryId.Incarnation)
         {
@@ -200,7 +202,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// <summary>Whether this node would vote in a register.</summary>
     public bool MayStage(HistoryId historyId) => historyId.Incarnation == context.HistoryId.Incarnation ? !context.VotesForSuccessor : WouldFollow(historyId);
 
-    private void OnEpochChanged(long now, RegisterId register, Configuration configuration)
+    private void OnEpochChanged(Instant now, RegisterId register, Configuration configuration)
     {
         _followedEpoch = register;
         context.EpochKnownSince = now;

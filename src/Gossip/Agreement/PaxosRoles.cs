@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -17,10 +19,10 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
 {
     public ProposalHandler Proposals { get; } = new(context.Proposer, context.Setup.ProposerTiming, context.Setup.Answerer);
 
-    public long NextDeadline => Math.Min(context.Proposer.NextDeadline, context.Client.NextDeadline);
+    public Instant NextDeadline => Instant.Min(context.Proposer.NextDeadline, context.Client.NextDeadline);
 
     /// <summary>Passes changes to the proposer, which decides them in one round.</summary>
-    public void OnProposals(long now, ReadOnlySpan<Proposal> proposals)
+    public void OnProposals(Instant now, ReadOnlySpan<Proposal> proposals)
     {
         context.Proposer.HoldRound();
         foreach (var proposal in proposals)
@@ -35,15 +37,15 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
     }
 
     /// <inheritdoc cref="AcceptorGate.TryHandle"/>
-    public bool TryHandleRequest(long now, NodeInstance from, AcceptorRequest request) => gate.TryHandle(now, from, request);
+    public bool TryHandleRequest(Instant now, NodeInstance from, AcceptorRequest request) => gate.TryHandle(now, from, request);
 
     /// <summary>Whether a node may reply for an acceptor: for its own, or for the bootstrap slot that is assigned to that node.</summary>
     public bool MayReplyFor(NodeId node, AcceptorId acceptor) => !node.IsNone && (acceptor.Node == node || nodeOfSlot(acceptor) == node);
 
     /// <summary>Passes an acceptor's promise, acceptance or refusal to the proposer.</summary>
-    public void OnVote(long now, AcceptorReply reply) => context.Proposer.OnReply(now, reply);
+    public void OnVote(Instant now, AcceptorReply reply) => context.Proposer.OnReply(now, reply);
 
-    public void OnAnswer(long now, NodeId from, ProposalAnswer answer)
+    public void OnAnswer(Instant now, NodeId from, ProposalAnswer answer)
     {
         if (answer.Verdict == Verdict.NotLeader)
         {
@@ -54,7 +56,7 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
     }
 
     /// <summary>Tells the proposer that a node is fetching a large state, which delays that node's vote.</summary>
-    public void OnFetching(long now, NodeId node)
+    public void OnFetching(Instant now, NodeId node)
     {
         if (context.Peers.GetValueOrDefault(node)?.Notice is { } notice)
         {
@@ -62,20 +64,20 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
         }
     }
 
-    public void OnUnreachable(long now, NodeId node, bool hasOnlyClosed)
+    public void OnUnreachable(Instant now, NodeId node, bool hasOnlyClosed)
     {
         context.Proposer.OnUnreachable(now, node);
         context.Proposer.OnLinkEmpty(now, node);
         context.Client.OnUnreachable(now, node, hasOnlyClosed);
     }
 
-    public void OnConnectionReplaced(long now, NodeId node)
+    public void OnConnectionReplaced(Instant now, NodeId node)
     {
         context.Proposer.OnLinkEmpty(now, node);
         context.Client.OnConnectionReplaced(now, node);
     }
 
-    public void OnTick(long now)
+    public void OnTick(Instant now)
     {
         if (now >= context.Proposer.NextDeadline)
         {
@@ -89,7 +91,7 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
     }
 
     /// <summary>Moves the output of the proposer and of the client to the engine's outbox.</summary>
-    public void Flush(long now)
+    public void Flush(Instant now)
     {
         follower.Synchronize(now);
 
@@ -119,7 +121,7 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
             : null;
     }
 
-    private void FlushProposer(long now, ProposerOutbox output)
+    private void FlushProposer(Instant now, ProposerOutbox output)
     {
         Send(output.Requests);
         foreach (var outcome in output.Outcomes)

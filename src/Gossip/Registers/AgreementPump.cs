@@ -56,7 +56,7 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
 
     public PumpClock Clock { get; }
 
-    public long Now => Clock.Ticks;
+    public Instant Now => Clock.Time;
 
     /// <summary>The name of the register in errors.</summary>
     public string Name { get; init; } = "register";
@@ -64,7 +64,7 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
     protected override bool HasWork => !_queue.IsEmpty;
 
     /// <summary>Queues an action for the pump. If <paramref name="runInline"/> is true, the action may run on this thread before the call returns.</summary>
-    public void Post(Action<AgreementEngine, long> action, bool runInline = false)
+    public void Post(Action<AgreementEngine, Instant> action, bool runInline = false)
     {
         Enqueue(action);
         if (!IsStopping)
@@ -74,7 +74,7 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
     }
 
     /// <summary>Queues an action, which may wait until <see cref="RunHere"/> is called.</summary>
-    public void Enqueue(Action<AgreementEngine, long> action)
+    public void Enqueue(Action<AgreementEngine, Instant> action)
     {
         if (!IsStopping)
         {
@@ -92,7 +92,7 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
     }
 
     /// <summary>Queues the action for a received message, and may run it on this thread. Returns false if the queue is full or the pump has ended.</summary>
-    public bool TryPost(Action<AgreementEngine, long> action, int bytes)
+    public bool TryPost(Action<AgreementEngine, Instant> action, int bytes)
     {
         bytes += ItemOverhead;
         if (IsStopping)
@@ -112,7 +112,7 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
     }
 
     /// <summary>Runs a function on the pump and returns its result.</summary>
-    public async Task<T> InvokeAsync<T>(Func<AgreementEngine, long, T> func, CancellationToken cancellationToken)
+    public async Task<T> InvokeAsync<T>(Func<AgreementEngine, Instant, T> func, CancellationToken cancellationToken)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         Post((engine, now) => answer.TrySetResult(func(engine, now)));
@@ -198,8 +198,8 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
 
         _processOutbox(_outbox);
         _outbox.Clear();
-        _timer.Arm(_engine.NextDeadline);
+        _timer.Arm(_engine.NextDeadline.Ticks);
     }
 
-    private readonly record struct Item(Action<AgreementEngine, long> Action, int Bytes);
+    private readonly record struct Item(Action<AgreementEngine, Instant> Action, int Bytes);
 }

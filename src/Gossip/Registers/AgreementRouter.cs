@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Registers;
@@ -145,7 +146,7 @@ internal sealed class AgreementRouter(NodeInstance self, AgreementPump pump, Agr
             _ => items.GroupBy(to, message).Select(static group => (group.Key, group.ToArray())),
         };
 
-    private void Handle(AgreementEngine engine, long now, NodeId from, AgreementMessage message)
+    private void Handle(AgreementEngine engine, Instant now, NodeId from, AgreementMessage message)
     {
         switch (message)
         {

@@ -14,7 +14,7 @@ internal static class ManualRecovery
     /// </summary>
     public static async Task<TableSuccession?> RunAsync(AgreementHost host, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
-        var startedAt = time.GetTicks();
+        var startedAt = time.GetInstant();
         while (!await AnswersAsync(host, cancellationToken).ConfigureAwait(false))
         {
             try

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Registers;
@@ -21,7 +22,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     /// call).
     /// </summary>
     public async ValueTask<ClientResult> CallAsync(
-        bool isChange, Action<AgreementEngine, long, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
+        bool isChange, Action<AgreementEngine, Instant, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var call = new PendingCall(isChange, _callers);
@@ -53,7 +54,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     }
 
     /// <summary>Requests a change to the register. Must be called on the pump, which later calls <paramref name="onResult"/> with the result.</summary>
-    public void RequestChange(ReadOnlyMemory<byte> body, long deadline, bool isUrgent, Action<ClientResult> onResult)
+    public void RequestChange(ReadOnlyMemory<byte> body, Instant deadline, bool isUrgent, Action<ClientResult> onResult)
     {
         _changeCallbacks.Add(++_lastTicket, onResult);
         engine.Change(pump.Now, _lastTicket, body, deadline, isUrgent);
@@ -68,7 +69,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
             (engine, now) =>
             {
                 _turns.Add(++_lastTicket, turn);
-                engine.Turns.Request(now, _lastTicket, now + timeout.Ticks);
+                engine.Turns.Request(now, _lastTicket, now + timeout);
             },
             runInline: true);
         try

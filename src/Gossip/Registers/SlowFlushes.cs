@@ -15,9 +15,9 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
-    private long? _runningSince;
-    private long? _warnedAt;
-    private (long EndedAt, SlowFlush Flush)? _lastSlow;
+    private Instant? _runningSince;
+    private Instant? _warnedAt;
+    private (Instant EndedAt, SlowFlush Flush)? _lastSlow;
 
     /// <summary>The running write, if it has taken long so far, or else a recent slow write. Otherwise null.</summary>
     public SlowFlush? Latest
@@ -46,7 +46,7 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
     {
         lock (_gate)
         {
-            _runningSince = time.GetTicks();
+            _runningSince = time.GetInstant();
         }
     }
 
@@ -63,12 +63,12 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
             }
 
             var followsAnother = _lastSlow is { } last && time.Since(last.EndedAt) - duration < Memory;
-            _lastSlow = (time.GetTicks(), new SlowFlush(duration, IsSingle: !followsAnother));
+            _lastSlow = (time.GetInstant(), new SlowFlush(duration, IsSingle: !followsAnother));
         }
 
         if (_warnedAt is not { } warnedAt || time.Since(warnedAt) >= Memory)
         {
-            _warnedAt = time.GetTicks();
+            _warnedAt = time.GetInstant();
             warn(duration);
         }
     }

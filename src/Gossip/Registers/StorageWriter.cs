@@ -206,7 +206,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
     private async ValueTask RetryAsync(Func<ValueTask> write)
     {
         var isReported = false;
-        var startedAt = _scheduler.Time.GetTicks();
+        var startedAt = _scheduler.Time.GetInstant();
         var delay = RetryMin;
         while (true)
         {

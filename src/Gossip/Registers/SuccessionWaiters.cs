@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Registers;
 
@@ -6,7 +7,7 @@ namespace Gossip.Registers;
 /// Lets operators recover a register (the table or the lock store) that has permanently lost a majority of its voters. Callers can also wait for the
 /// successor, the new register that replaces it.
 /// </summary>
-internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngine, long> readView)
+internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngine, Instant> readView)
 {
     private readonly Dictionary<long, TaskCompletionSource<RegisterSurvey>> _surveys = [];
     private TaskCompletionSource<TableSuccession> _nextSuccession = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Registers;
 
@@ -6,7 +7,7 @@ namespace Gossip.Registers;
 internal static class TableStatusReport
 {
     /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
-    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterKeys keys, ClusterView view, JoinResult? failedJoin, long now)
+    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterKeys keys, ClusterView view, JoinResult? failedJoin, Instant now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
@@ -26,7 +27,7 @@ internal static class TableStatusReport
     }
 
     /// <summary>Says why calls fail. To a node whose joins fail, the members look absent, so the reason for that comes first.</summary>
-    public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, JoinResult? failedJoin, long now)
+    public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, JoinResult? failedJoin, Instant now)
     {
         var isAlone = !engine.Peers.Values.Any(static peer => peer.IsPresent);
         if (failedJoin?.Error is not { } error || (!isAlone && engine.Configuration is not null))
@@ -48,7 +49,7 @@ internal static class TableStatusReport
             : $"{join} Fix that first. {DescribeVoters(engine, setup, now)}";
     }
 
-    private static string DescribeVoters(AgreementEngine engine, AgreementSetup setup, long now)
+    private static string DescribeVoters(AgreementEngine engine, AgreementSetup setup, Instant now)
     {
         const string addresses = "If the members run, check their AdvertiseAddress (behind published ports or NAT) or AdvertiseNetwork (on several networks).";
         if (!setup.IsClient)
@@ -77,7 +78,7 @@ internal static class TableStatusReport
         engine.Configuration is null && !setup.ReplacesDamagedStorage && !engine.Peers.Values.Any(static peer => peer.Notice is { HistoryId.IsNone: false });
 
     /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
-    private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, long now)
+    private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, Instant now)
     {
         var peers = engine.Peers;
         if (!peers.Values.All(static peer => peer.IsPresent))
@@ -105,7 +106,7 @@ internal static class TableStatusReport
         bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.ReplicaId != voter.ReplicaId : engine.AwaitsCopy;
     }
 
-    private static TableVoter Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, long now)
+    private static TableVoter Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, Instant now)
     {
         var state = engine.Diagnosis.DiagnoseVoter(voter, now).State;
         if (voter.Node == setup.Self.Id)

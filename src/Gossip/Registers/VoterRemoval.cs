@@ -28,7 +28,7 @@ internal static class VoterRemoval
 
         foreach (var host in registers)
         {
-            var startedAt = time.GetTicks();
+            var startedAt = time.GetInstant();
             while (await host.Pump.InvokeAsync((engine, _) => engine.RequestRemoval(node), cancellationToken).ConfigureAwait(false))
             {
                 if (time.Since(startedAt) >= timeout)

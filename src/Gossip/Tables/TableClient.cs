@@ -92,7 +92,7 @@ internal sealed class TableClient : ITableClient
     /// <returns>The hidden row that is in the table afterwards: the existing one, or the one just added.</returns>
     public async Task<ReadOnlyMemory<byte>> GetOrAddHiddenRowAsync(ReadOnlyMemory<byte> row, CancellationToken cancellationToken)
     {
-        var start = _time.GetTicks();
+        var start = _time.GetInstant();
         while (true)
         {
             var value = await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
@@ -151,7 +151,7 @@ internal sealed class TableClient : ITableClient
         DateTimeOffset before, Func<TableRow, DateTimeOffset?>? lastSign, TableCleanupScope scope, CancellationToken cancellationToken)
     {
         var rule = new CleanupRule(before, lastSign, scope);
-        var start = _time.GetTicks();
+        var start = _time.GetInstant();
         while (true)
         {
             var table = await ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
@@ -245,7 +245,7 @@ internal sealed class TableClient : ITableClient
     private async Task<TableVersion?> WriteAsync(TableChange change, TableVersion expected, string key, int length, CancellationToken cancellationToken)
     {
         ThrowIfStopped();
-        var start = _time.GetTicks();
+        var start = _time.GetInstant();
         var body = TableFormat.Encode(change);
         if (!await EnterWriteQueueAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))
         {
@@ -318,7 +318,7 @@ internal sealed class TableClient : ITableClient
             "Remove defunct rows with CleanupDefunctAsync, or store less in each row.");
     }
 
-    private TimeSpan GetRemainingTime(long start)
+    private TimeSpan GetRemainingTime(Instant start)
     {
         var remaining = Timeout - _time.Since(start);
         return remaining > TimeSpan.Zero
@@ -351,7 +351,7 @@ internal sealed class TableClient : ITableClient
     /// </summary>
     private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
     {
-        var start = _time.GetTicks();
+        var start = _time.GetInstant();
         var hasRemoved = false;
         try
         {

@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Coordination;
 
@@ -9,7 +10,7 @@ internal sealed class BugAnswerer(CoordinationBug bug) : IAnswerer
     private readonly ReadHandler _inner = new();
     private RegisterValue? _previous;
 
-    public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question)
+    public byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question)
     {
         (var source, _previous) = (bug.AnswersFrom(value, _previous ?? value), value);
         return _inner.Answer(now, source.WithState(bug.StateOf(source.State)!), question);

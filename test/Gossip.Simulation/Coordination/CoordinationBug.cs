@@ -48,7 +48,7 @@ internal class CoordinationBug
     public virtual long BootTicks(long ticks) => ticks;
 
     /// <summary>Gets the time until which an operation is repeated.</summary>
-    public virtual long Deadline(CoordinationChange change, long now, long deadline) => deadline;
+    public virtual Instant Deadline(CoordinationChange change, Instant now, Instant deadline) => deadline;
 
     public virtual void OnResult(LockAgent agent, Moment now, long ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(now, ticket, result);
 }

@@ -22,7 +22,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     private LockOutbox _locks = new();
     private short _stores;
     private long _flushedAt;
-    private long _tickAt;
+    private Instant _tickAt;
     private long _lastCall;
     private bool _isDraining;
 
@@ -72,7 +72,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
             acceptor.Apply(record);
         }
 
-        (_outbox, _locks, Counts, _tickAt) = (new AgreementOutbox(), new LockOutbox(), new LockStoreMaintenance(GetFloor), long.MaxValue);
+        (_outbox, _locks, Counts, _tickAt) = (new AgreementOutbox(), new LockOutbox(), new LockStoreMaintenance(GetFloor), Instant.Never);
         var leaseTime = !world.Setup.HasMixedLeases ? world.Setup.LeaseTime
             : world.Chance(0.3) ? TimeSpan.FromSeconds(2)
             : world.Between(2, world.Setup.LeaseTime.TotalSeconds);
@@ -187,14 +187,14 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     public void Write(CoordinationChange change, TimeSpan timeout, Action<CoordinationResult?> then) => Change(change, timeout, result => then(ResultOf(result)));
 
     public void Change(CoordinationChange change, TimeSpan timeout, Action<ClientResult> then) =>
-        Begin((engine, now, ticket) => engine.Change(now, ticket, OperationFormat.Encode(change), now + timeout.Ticks), then);
+        Begin((engine, now, ticket) => engine.Change(now, ticket, OperationFormat.Encode(change), now + timeout), then);
 
     public void Read(TimeSpan timeout, Action<CoordinationState?> then) =>
-        Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks), result => then(world.Bug.StateOf(result.Value?.State)));
+        Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout), result => then(world.Bug.StateOf(result.Value?.State)));
 
     /// <summary>Reads the first page of an answer. <paramref name="then"/> also learns whether a voter sent it.</summary>
     public void Read(ReadQuestion question, TimeSpan timeout, Action<ReadAnswer?, bool> then) => Begin(
-        (engine, now, ticket) => engine.Read(now, ticket, now + timeout.Ticks, question),
+        (engine, now, ticket) => engine.Read(now, ticket, now + timeout, question),
         result => then(
             result.Value is { } value ? question.Answer(world.Bug.StateOf(value.State)!, value.HistoryId.Incarnation)
             : result.Status != ClientStatus.Done ? null
@@ -207,16 +207,16 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
     private long GetFloor() => world.Bug.Floor((long)Clock.Now.WallMicros);
 
-    private void Begin(Action<AgreementEngine, long, long> call, Action<ClientResult> then)
+    private void Begin(Action<AgreementEngine, Instant, long> call, Action<ClientResult> then)
     {
         var ticket = FirstCall + ++_lastCall;
         _calls.Add(ticket, then);
         Call((engine, now) => call(engine, now, ticket));
     }
 
-    private void Call(Action<AgreementEngine, long> call)
+    private void Call(Action<AgreementEngine, Instant> call)
     {
-        call(Engine, Clock.Now.Ticks);
+        call(Engine, Clock.Now.Time);
         Drain();
     }
 
@@ -279,7 +279,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(Clock.Now.Ticks, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Bug.Deadline(change, Clock.Now.Ticks, deadline), change.IsUrgent);
+            Engine.Change(Clock.Now.Time, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Bug.Deadline(change, Clock.Now.Time, new Instant(deadline)), change.IsUrgent);
         }
 
         foreach (var item in news)
@@ -391,7 +391,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
     private void ScheduleTick()
     {
-        var next = Math.Min(Engine.NextDeadline, Agent.NextDeadline);
+        var next = Instant.Min(Engine.NextDeadline, new Instant(Agent.NextDeadline));
         if (next < _tickAt)
         {
             _tickAt = next;
@@ -400,22 +400,22 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         }
     }
 
-    private void OnTick(int life, long at)
+    private void OnTick(int life, Instant at)
     {
         if (Life != life)
         {
             return;
         }
 
-        _tickAt = at == _tickAt ? long.MaxValue : _tickAt;
+        _tickAt = at == _tickAt ? Instant.Never : _tickAt;
         if (Agent.NextDeadline <= Clock.Now.Ticks)
         {
             Agent.OnTick(Clock.Now);
         }
 
-        if (Engine.NextDeadline <= Clock.Now.Ticks)
+        if (Engine.NextDeadline <= Clock.Now.Time)
         {
-            Engine.OnTick(Clock.Now.Ticks);
+            Engine.OnTick(Clock.Now.Time);
         }
 
         Drain();

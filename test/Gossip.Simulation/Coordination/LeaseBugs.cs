@@ -43,7 +43,7 @@ internal sealed class OldCounts : CoordinationBug
     {
         private bool _hasBegun;
 
-        public override void OnBecameCoordinator(long now, RoundNote? note)
+        public override void OnBecameCoordinator(Instant now, RoundNote? note)
         {
             if (!_hasBegun)
             {
@@ -63,13 +63,13 @@ internal sealed class StaleNote : CoordinationBug
     private sealed class Reusing(IRegisterMaintenance inner) : KeeperDecorator(inner)
     {
         private ReadOnlyMemory<byte> _note;
-        private long _reusedUntil;
+        private Instant _reusedUntil;
 
-        public override ReadOnlyMemory<byte> CreateNote(long now)
+        public override ReadOnlyMemory<byte> CreateNote(Instant now)
         {
             if (now >= _reusedUntil)
             {
-                (_note, _reusedUntil) = (base.CreateNote(now), now + TimeSpan.FromSeconds(10).Ticks);
+                (_note, _reusedUntil) = (base.CreateNote(now), now + TimeSpan.FromSeconds(10));
             }
 
             return _note;
@@ -84,7 +84,7 @@ internal sealed class IgnoredNote : CoordinationBug
 
     private sealed class Forgetful(IRegisterMaintenance inner) : KeeperDecorator(inner)
     {
-        public override void OnBecameCoordinator(long now, RoundNote? note) => base.OnBecameCoordinator(now, note: null);
+        public override void OnBecameCoordinator(Instant now, RoundNote? note) => base.OnBecameCoordinator(now, note: null);
     }
 }
 
@@ -95,25 +95,25 @@ internal sealed class IgnoredGap : CoordinationBug
 
     private sealed class Unaware(IRegisterMaintenance inner) : KeeperDecorator(inner)
     {
-        private long _last;
+        private Instant _last;
 
-        public override void OnBecameCoordinator(long now, RoundNote? note)
+        public override void OnBecameCoordinator(Instant now, RoundNote? note)
         {
             _last = now;
             base.OnBecameCoordinator(now, note);
         }
 
-        public override void OnTick(long now) => Fill(now);
+        public override void OnTick(Instant now) => Fill(now);
 
-        public override ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state)
+        public override ReadOnlyMemory<byte> GetDueChange(Instant now, IRegisterState state)
         {
             Fill(now);
             return base.GetDueChange(now, state);
         }
 
-        private void Fill(long now)
+        private void Fill(Instant now)
         {
-            for (; _last < now; _last = Math.Min(now, _last + LeaseTimers.Period.Ticks))
+            for (; _last < now; _last = Instant.Min(now, _last + LeaseTimers.Period))
             {
                 base.OnTick(_last);
             }
@@ -126,9 +126,9 @@ internal sealed class IgnoredGap : CoordinationBug
 /// <summary>A release is sent only once, and its loss is not noticed.</summary>
 internal sealed class SingleRelease : CoordinationBug
 {
-    private static readonly long Patience = TimeSpan.FromMilliseconds(100).Ticks;
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(100);
 
-    public override long Deadline(CoordinationChange change, long now, long deadline) => change is ReleaseLock ? now + Patience : deadline;
+    public override Instant Deadline(CoordinationChange change, Instant now, Instant deadline) => change is ReleaseLock ? now + Patience : deadline;
 
     public override void OnResult(LockAgent agent, Moment now, long ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(
         now, ticket, change is ReleaseLock ? result ?? new CoordinationResult(CoordinationOutcome.Done, 0) : result is null ? null : result with { HeldLocks = [] });
@@ -137,21 +137,21 @@ internal sealed class SingleRelease : CoordinationBug
 /// <summary>Passes everything on.</summary>
 internal abstract class KeeperDecorator(IRegisterMaintenance inner) : IRegisterMaintenance
 {
-    public long NextDeadline => inner.NextDeadline;
+    public Instant NextDeadline => inner.NextDeadline;
 
-    public virtual void OnBecameCoordinator(long now, RoundNote? note) => inner.OnBecameCoordinator(now, note);
+    public virtual void OnBecameCoordinator(Instant now, RoundNote? note) => inner.OnBecameCoordinator(now, note);
 
-    public virtual ReadOnlyMemory<byte> CreateNote(long now) => inner.CreateNote(now);
+    public virtual ReadOnlyMemory<byte> CreateNote(Instant now) => inner.CreateNote(now);
 
     public bool IsUrgent(Change change) => inner.IsUrgent(change);
 
-    public virtual void OnTick(long now) => inner.OnTick(now);
+    public virtual void OnTick(Instant now) => inner.OnTick(now);
 
-    public virtual void OnChangeReceived(long now, Change change) => inner.OnChangeReceived(now, change);
+    public virtual void OnChangeReceived(Instant now, Change change) => inner.OnChangeReceived(now, change);
 
-    public virtual ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state) => inner.GetDueChange(now, state);
+    public virtual ReadOnlyMemory<byte> GetDueChange(Instant now, IRegisterState state) => inner.GetDueChange(now, state);
 
-    public virtual void OnChosen(long now, IRegisterState state) => inner.OnChosen(now, state);
+    public virtual void OnChosen(Instant now, IRegisterState state) => inner.OnChosen(now, state);
 
     public virtual TimeSpan? CoordinatorTimeout(IRegisterState state) => inner.CoordinatorTimeout(state);
 }

@@ -13,12 +13,12 @@ internal sealed class NodeClock(CoordinationWorld world, double rate)
     public double Rate => rate;
 
     public Moment Now => new(
-        Steady(_asleepSince >= 0 ? _asleepSince : world.Now),
+        Steady(_asleepSince >= 0 ? _asleepSince : world.Now).Ticks,
         (ulong)((Epoch + (long)(world.Now * rate) + _set) / TimeSpan.TicksPerMicrosecond),
         world.Bug.BootTicks((long)(world.Now * rate)));
 
     /// <summary>Converts a steady time to the time of the world.</summary>
-    public long ToWorld(long steady) => steady == long.MaxValue ? long.MaxValue : (long)(steady / rate) + _slept + 1;
+    public long ToWorld(Instant steady) => steady == Instant.Never ? long.MaxValue : (long)(steady.Ticks / rate) + _slept + 1;
 
     public void Sleep() => _asleepSince = world.Now;
 
@@ -31,5 +31,5 @@ internal sealed class NodeClock(CoordinationWorld world, double rate)
     /// <summary>Sets the wall clock.</summary>
     public void Set(TimeSpan by) => _set += by.Ticks;
 
-    private long Steady(long now) => (long)((now - _slept) * rate);
+    private Instant Steady(long now) => new((long)((now - _slept) * rate));
 }

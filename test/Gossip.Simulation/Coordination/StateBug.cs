@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Coordination;
 
@@ -51,9 +52,9 @@ internal abstract class StateBug : CoordinationBug
 
     private sealed class Unwrapping(IRegisterMaintenance inner) : KeeperDecorator(inner)
     {
-        public override ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state) => base.GetDueChange(now, ((StateDecorator)state).Inner);
+        public override ReadOnlyMemory<byte> GetDueChange(Instant now, IRegisterState state) => base.GetDueChange(now, ((StateDecorator)state).Inner);
 
-        public override void OnChosen(long now, IRegisterState state) => base.OnChosen(now, ((StateDecorator)state).Inner);
+        public override void OnChosen(Instant now, IRegisterState state) => base.OnChosen(now, ((StateDecorator)state).Inner);
 
         public override TimeSpan? CoordinatorTimeout(IRegisterState state) => base.CoordinatorTimeout(((StateDecorator)state).Inner);
     }

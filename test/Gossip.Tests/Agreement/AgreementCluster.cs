@@ -44,7 +44,7 @@ internal sealed class AgreementCluster
 
     public RegisterValue Opening { get; }
 
-    public long Now { get; set; }
+    public Instant Now { get; set; }
 
     /// <summary>The nodes that get no messages.</summary>
     public HashSet<AcceptorId> Deaf { get; } = [];
@@ -91,7 +91,7 @@ internal sealed class AgreementCluster
     public ProposalOutcome Submit(Proposer proposer, Change change, bool insist = true)
     {
         var ticket = ++_ticket;
-        proposer.Submit(Now, ticket, change, Now + TimeSpan.FromSeconds(10).Ticks, insist);
+        proposer.Submit(Now, ticket, change, Now + TimeSpan.FromSeconds(10), insist);
         Run();
         return Settled.Find(settled => settled.Ticket == ticket);
     }
@@ -115,17 +115,17 @@ internal sealed class AgreementCluster
     /// <summary>Lets time pass, and proposers do what is due.</summary>
     public void Pass(TimeSpan time)
     {
-        var end = Now + time.Ticks;
+        var end = Now + time;
         while (_proposers.Min(item => item.Proposer.NextDeadline) is var next && next <= end)
         {
-            Now = Math.Max(Now, next);
+            Now = Instant.Max(Now, next);
             foreach (var (proposer, _) in _proposers.Where(item => item.Proposer.NextDeadline <= Now))
             {
                 proposer.OnTick(Now);
             }
 
             Run();
-            Now++;
+            Now += TimeSpan.FromTicks(1);
         }
 
         Now = end;

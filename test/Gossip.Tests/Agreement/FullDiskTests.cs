@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
@@ -36,7 +37,7 @@ public sealed class FullDiskTests
         Assert.Equal("after before", _cluster.Keys(1));
     }
 
-    private void ForAll(Action<AgreementEngine, long> change)
+    private void ForAll(Action<AgreementEngine, Instant> change)
     {
         for (var node = 0; node < Nodes; node++)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Tables;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
@@ -42,7 +43,7 @@ internal sealed class LonelyEngine
         State = TableState.Empty,
     };
 
-    public long Now { get; private set; } = TimeSpan.FromHours(1).Ticks;
+    public Instant Now { get; private set; } = Instant.Zero + TimeSpan.FromHours(1);
 
     public AgreementOutbox Outbox { get; } = new();
 
@@ -58,9 +59,9 @@ internal sealed class LonelyEngine
 
     public void Wait(double seconds)
     {
-        for (var end = Now + TimeSpan.FromSeconds(seconds).Ticks; Now < end;)
+        for (var end = Now + TimeSpan.FromSeconds(seconds); Now < end;)
         {
-            Now += TimeSpan.FromMilliseconds(50).Ticks;
+            Now += TimeSpan.FromMilliseconds(50);
             if (Engine.NextDeadline <= Now)
             {
                 Engine.OnTick(Now);
@@ -71,7 +72,7 @@ internal sealed class LonelyEngine
     /// <summary>Waits while what the engine asks of its own acceptor, and the answer, arrive.</summary>
     public void Converse(double seconds)
     {
-        for (var end = Now + TimeSpan.FromSeconds(seconds).Ticks; Now < end;)
+        for (var end = Now + TimeSpan.FromSeconds(seconds); Now < end;)
         {
             Wait(0.05);
             var requests = Outbox.Requests.Where(item => item.To == _setup.Self.Id).ToList();

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Xunit;
 
@@ -146,7 +147,7 @@ public sealed class ReconfigurationTests
         var third = _cluster.Proposer(12);
         third.Follow(_cluster.Now, opening.GetRegisterId(default), opening.Configuration, null);
 
-        third.Submit(_cluster.Now, 100, AgreementCluster.Change(12, 1, "b"), long.MaxValue, takeOver: true);
+        third.Submit(_cluster.Now, 100, AgreementCluster.Change(12, 1, "b"), Instant.Never, takeOver: true);
         _cluster.Run();
         _cluster.Pass(AgreementCluster.Timing.ResendInterval * 4);
 
@@ -170,7 +171,7 @@ public sealed class ReconfigurationTests
         Proposer[] rivals = [_cluster.Proposer(10), _cluster.Proposer(11)];
         foreach (var rival in rivals)
         {
-            rival.Follow(0, new RegisterId(founders, 0), founding, null);
+            rival.Follow(Instant.Zero, new RegisterId(founders, 0), founding, null);
         }
 
         for (var turn = 0; turn < 10 && Array.Exists(rivals, rival => rival.Register.Epoch == 0); turn++)
@@ -206,7 +207,7 @@ public sealed class ReconfigurationTests
         }
 
         var proposer = _cluster.Proposer(10);
-        proposer.Follow(0, new RegisterId(founders, 0), founding, null);
+        proposer.Follow(Instant.Zero, new RegisterId(founders, 0), founding, null);
         var historyId = new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), Guid.Empty, 0);
         proposer.CreateRegister(_cluster.Now, historyId, [_cluster.Ids[0], _cluster.Ids[1] with { ReplicaId = founders }, _cluster.Ids[2] with { ReplicaId = founders }]);
         _cluster.Run();
@@ -232,7 +233,7 @@ public sealed class ReconfigurationTests
         var founding = Configuration.Of(0, [seat]);
         Assert.NotNull(_cluster[0].Bind(founders, seat, RegisterValue.CreateInitial(founding, Notes.None)));
         var proposer = _cluster.Proposer(10);
-        proposer.Follow(0, new RegisterId(founders, 0), founding, null);
+        proposer.Follow(Instant.Zero, new RegisterId(founders, 0), founding, null);
 
         proposer.CreateRegister(_cluster.Now, new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), AgreementCluster.Incarnation, 1), [_cluster.Ids[0]], new SuccessorContent(Sessions.None, new byte[size], "a test"));
         _cluster.Run();

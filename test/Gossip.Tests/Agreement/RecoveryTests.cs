@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
@@ -315,7 +316,7 @@ public sealed class RecoveryTests
 
     private RegisterSurvey Ask(int node, bool recovers)
     {
-        var ticket = _cluster.Now;
+        var ticket = _cluster.Now.Ticks;
         if (recovers)
         {
             _cluster[node].Engine.Recover(_cluster.Now, ticket);

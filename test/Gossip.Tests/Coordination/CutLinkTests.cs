@@ -59,7 +59,7 @@ public sealed class CutLinkTests
 
         var coordinator = world.Nodes.First(static node => node.Engine.IsLeading);
         var request = new Change(new ChangeId(holder.Self, 2), 1, OperationFormat.Encode(new OpenLease(holder.Self, world.Setup.LeaseTime, "")));
-        coordinator.Engine.OnProposal(coordinator.Clock.Now.Ticks, new Proposal(request, TimeSpan.FromSeconds(10), TakeOver: true, Position.None));
+        coordinator.Engine.OnProposal(coordinator.Clock.Now.Time, new Proposal(request, TimeSpan.FromSeconds(10), TakeOver: true, Position.None));
         coordinator.Use(static (_, _) => { }); // sends the engine's output
         world.Run(TimeSpan.FromSeconds(10));
 

@@ -77,7 +77,7 @@ public sealed class LoadTests
             {
                 var id = new ChangeId(new NodeInstance(new NodeId(new UInt128((ulong)changes, (ulong)i % 100)), 1), (ulong)(i / 100) + 1);
                 var proposal = new Proposal(new Change(id, id.Sequence, body), TimeSpan.FromMinutes(1), TakeOver: false, Position.None);
-                coordinator.Engine.OnProposal(coordinator.Clock.Now.Ticks, proposal);
+                coordinator.Engine.OnProposal(coordinator.Clock.Now.Time, proposal);
             }
 
             coordinator.Use(static (_, _) => { }); // sends the engine's output

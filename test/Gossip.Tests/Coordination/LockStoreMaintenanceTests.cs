@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;
@@ -12,7 +13,7 @@ public sealed class LockStoreMaintenanceTests
 
     private readonly LockStoreMaintenance _counts = new(static () => Floor);
     private CoordinationState _state = CoordinationState.Empty;
-    private long _now = TimeSpan.FromHours(1).Ticks;
+    private Instant _now = Instant.Zero + TimeSpan.FromHours(1);
 
     public LockStoreMaintenanceTests() => _counts.OnBecameCoordinator(_now, note: null);
 
@@ -237,11 +238,11 @@ public sealed class LockStoreMaintenanceTests
     {
         Set("a", 0);
         _counts.OnChosen(_now, _state);
-        Assert.Equal(long.MaxValue, _counts.NextDeadline);
+        Assert.Equal(Instant.Never, _counts.NextDeadline);
 
         Open(1);
         _counts.OnChosen(_now, _state);
-        Assert.Equal(_now + LeaseTimers.Period.Ticks, _counts.NextDeadline);
+        Assert.Equal(_now + LeaseTimers.Period, _counts.NextDeadline);
     }
 
     [Fact]
@@ -268,9 +269,9 @@ public sealed class LockStoreMaintenanceTests
     /// <summary>Lets time pass, with a look at it as often as the coordinator wants.</summary>
     private void Look(double seconds)
     {
-        for (var end = _now + TimeSpan.FromSeconds(seconds).Ticks; _now < end;)
+        for (var end = _now + TimeSpan.FromSeconds(seconds); _now < end;)
         {
-            _now = Math.Min(end, _counts.NextDeadline);
+            _now = Instant.Min(end, _counts.NextDeadline);
             Round();
         }
     }
@@ -278,13 +279,13 @@ public sealed class LockStoreMaintenanceTests
     private void HandOver(double secondsWithoutCoordinator)
     {
         var note = new RoundNote(_counts.CreateNote(_now), TimeSpan.FromSeconds(secondsWithoutCoordinator));
-        _now += note.Age.Ticks;
+        _now += note.Age;
         _counts.OnBecameCoordinator(_now, note);
     }
 
     private void Pause(double seconds)
     {
-        _now += TimeSpan.FromSeconds(seconds).Ticks;
+        _now += TimeSpan.FromSeconds(seconds);
         Round();
     }
 

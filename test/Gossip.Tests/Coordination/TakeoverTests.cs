@@ -328,7 +328,7 @@ public sealed class TakeoverTests
     {
         var voter = world.Nodes.First(static node => node.Engine is { IsVoter: true, IsLeading: false });
         var change = new Change(new ChangeId(new NodeInstance(voter.Id, 0), 1), 1, default);
-        voter.Use((_, now) => voter.Engine.OnProposal(now.Ticks, new Proposal(change, TimeSpan.FromSeconds(2), TakeOver: true, Position.None)));
+        voter.Use((_, now) => voter.Engine.OnProposal(now.Time, new Proposal(change, TimeSpan.FromSeconds(2), TakeOver: true, Position.None)));
         TakeOverAgainAndAgain(world);
     });
 

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
@@ -15,8 +16,8 @@ internal sealed class AgreementWire
 {
     private const int Founders = 3;
     private const int Nodes = 4;
-    private static readonly TimeSpan Period = TimeSpan.FromTicks(10 * AgreementEngines.Step);
-    private static readonly long Timeout = 1500 * AgreementEngines.Step;
+    private static readonly TimeSpan Period = 10 * AgreementEngines.Step;
+    private static readonly TimeSpan Timeout = 1500 * AgreementEngines.Step;
 
     private readonly AgreementEngines _cluster;
     private readonly AgreementLinks[] _links = new AgreementLinks[Nodes];
@@ -56,7 +57,7 @@ internal sealed class AgreementWire
 
     public long Epoch => _cluster.Members.Values.Max(node => node.Engine.Configuration?.Epoch ?? 0);
 
-    private long Now => _cluster.Now;
+    private Instant Now => _cluster.Now;
 
     /// <summary>Hands a packet to a node. False when the node cannot read it.</summary>
     public bool Deliver(int to, int from, ReadOnlySpan<byte> packet)
@@ -105,7 +106,7 @@ internal sealed class AgreementWire
     /// <summary>Runs all nodes for some milliseconds with random calls.</summary>
     public void Run(int step)
     {
-        _cluster.Run(TimeSpan.FromTicks(AgreementEngines.Step));
+        _cluster.Run(AgreementEngines.Step);
         foreach (var node in _cluster.Members.Values)
         {
             Gossip(node);

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Tests.Agreement;
 using Gossip.Wire;
@@ -42,12 +43,12 @@ public sealed class ForgedReplyTests
         var outbox = new ClientOutbox();
         var client = new RegisterClient(AgreementCluster.Life(8), new ClientTiming(), new Gossip.Primitives.SeededRandom(1), outbox);
         var register = cluster.Opening.GetRegisterId(default);
-        client.Follow(0, register, cluster.Opening.Configuration);
-        client.Read(0, 1, long.MaxValue);
+        client.Follow(Instant.Zero, register, cluster.Opening.Configuration);
+        client.Read(Instant.Zero, 1, Instant.Never);
         var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [AgreementCluster.Id(9)])) { From = AgreementCluster.Id(9), Tag = outbox.Requests[0].Tag };
-        client.OnReply(0, moved);
+        client.OnReply(Instant.Zero, moved);
         Assert.Equal(1, client.Register.Epoch);
-        client.OnReply(0, moved with { From = cluster.Ids[0] });
+        client.OnReply(Instant.Zero, moved with { From = cluster.Ids[0] });
         Assert.Equal(9, client.Register.Epoch);
     }
 

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Decides which requests reach this node's acceptor, and passes on its replies. Pure (no I/O or clocks).</summary>
@@ -7,7 +9,7 @@ internal sealed class AcceptorGate(
     private readonly RoundNoteKeeper _notes = new();
 
     /// <summary>Passes a request to the acceptor. Returns false if the request was dropped.</summary>
-    public bool TryHandle(long now, NodeInstance from, AcceptorRequest request)
+    public bool TryHandle(Instant now, NodeInstance from, AcceptorRequest request)
     {
         if (!IsAdmitted(from, request))
         {
@@ -65,7 +67,7 @@ internal sealed class AcceptorGate(
     }
 
     /// <summary>Gets the acceptor's reply. A query with questions gets their answers in place of the value.</summary>
-    private AcceptorRecord? AskAcceptor(long now, AcceptorRequest request, out AcceptorReply reply)
+    private AcceptorRecord? AskAcceptor(Instant now, AcceptorRequest request, out AcceptorReply reply)
     {
         if (context.Setup.Answerer is not { } answerer || request is not Query { Questions: { } questions } query)
         {

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the <see cref="RoundNote"/> of the last round that an acceptor accepted, and adds it to the acceptor's promises.</summary>
@@ -5,10 +7,10 @@ internal sealed class RoundNoteKeeper
 {
     private (RegisterId Register, Ballot Ballot) _round;
     private ReadOnlyMemory<byte> _note;
-    private long _receivedAt;
+    private Instant _receivedAt;
 
     /// <summary>Handles a request and the acceptor's reply. Returns the reply to send.</summary>
-    public AcceptorReply OnReply(long now, AcceptorRequest request, AcceptorReply reply)
+    public AcceptorReply OnReply(Instant now, AcceptorRequest request, AcceptorReply reply)
     {
         if (request is Accept accept && reply is Accepted && _round != (accept.Register, accept.Ballot))
         {
@@ -18,7 +20,7 @@ internal sealed class RoundNoteKeeper
         }
 
         return reply is Promise promise && !_note.IsEmpty && _round == (request.Register, promise.Accepted)
-            ? promise with { Note = new RoundNote(_note, TimeSpan.FromTicks(now - _receivedAt)) }
+            ? promise with { Note = new RoundNote(_note, now - _receivedAt) }
             : reply;
     }
 }

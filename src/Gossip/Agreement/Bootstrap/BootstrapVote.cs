@@ -14,9 +14,9 @@ internal sealed class BootstrapVote
     private readonly HeldSince _enough = new();
     private readonly HeldSince _ready = new();
     private readonly HeldSince _onlyObservers = new();
-    private Dictionary<NodeId, long> _unannouncedSince = [];
+    private Dictionary<NodeId, Instant> _unannouncedSince = [];
     private bool _isListAgreed;
-    private (NodeEndpoint From, long Until) _call = (default, long.MinValue);
+    private (NodeEndpoint From, Instant Until) _call = (default, Instant.LongAgo);
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="parent">The lost register to create a successor for. None for a first register.</param>
@@ -29,7 +29,7 @@ internal sealed class BootstrapVote
         _isListAgreed = Quorum != BootstrapQuorum.AllAddresses;
         var slot = FindOwnSlot();
         _assignment = slot < 0 ? null : new BootstrapAssignment(setup, List!, slot, InferredId, isSuccession: !parent.IsNone);
-        WaitReason = BootstrapText.DescribeBootstrapNodes(Describe(now: 0, []));
+        WaitReason = BootstrapText.DescribeBootstrapNodes(Describe(now: Instant.Zero, []));
     }
 
     /// <summary>The list of bootstrap nodes, with one slot for each. Null if this node only waits for an existing register.</summary>
@@ -87,13 +87,13 @@ internal sealed class BootstrapVote
     }
 
     /// <summary>Handles a call from a node that has a register, and that this node has not joined yet.</summary>
-    public void OnCalled(long now, in NodeEndpoint from) => _call = (from, now + _setup.BootstrapTiming.MissingNodesTimeout.Ticks);
+    public void OnCalled(Instant now, in NodeEndpoint from) => _call = (from, now + _setup.BootstrapTiming.MissingNodesTimeout);
 
     /// <summary>Gets the facts that follow from the members.</summary>
     /// <param name="now">The time.</param>
     /// <param name="peers">The other members.</param>
     /// <param name="isProposing">Whether this node is already proposing the new register.</param>
-    public BootstrapFacts Observe(long now, IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
+    public BootstrapFacts Observe(Instant now, IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
     {
         _assignment?.Update(peers, isProposing);
         _isListAgreed |= _assignment is { IsComplete: true };
@@ -105,12 +105,12 @@ internal sealed class BootstrapVote
             Age = _begun.Update(now, holds: true),
             ReadyFor = _ready.At(now),
             OnlyObserversFor = _onlyObservers.Update(now, facts.Witness is { Notice.IsObserver: true }),
-            Unannounced = unannounced.Find(peer => now - _unannouncedSince[peer.Id] < _setup.BootstrapTiming.NoticeTimeout.Ticks),
+            Unannounced = unannounced.Find(peer => now - _unannouncedSince[peer.Id] < _setup.BootstrapTiming.NoticeTimeout),
             Caller = now < _call.Until ? _call.From : null,
         };
     }
 
-    public void OnDecided(long now, BootstrapDecision decision, BootstrapFacts facts)
+    public void OnDecided(Instant now, BootstrapDecision decision, BootstrapFacts facts)
     {
         WaitReason = BootstrapText.Describe(decision.Reason, facts);
         _ready.Update(now, decision.IsReady);
@@ -145,7 +145,7 @@ internal sealed class BootstrapVote
         return Quorum is BootstrapQuorum.Self or BootstrapQuorum.Counted ? 0 : List.IndexOf(_setup.Address);
     }
 
-    private BootstrapFacts Describe(long now, IReadOnlyCollection<AgreementPeer> peers)
+    private BootstrapFacts Describe(Instant now, IReadOnlyCollection<AgreementPeer> peers)
     {
         var slots = _assignment is null ? null : new SlotFacts(List!, _firstListId, _assignment.Present.Count, RequiredCount, _assignment.MissingDescription)
         {

@@ -1,14 +1,16 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Measures for how long a condition has held without a break.</summary>
 internal sealed class HeldSince
 {
-    private long? _since;
+    private Instant? _since;
 
     /// <summary>Gets the time for which the condition has held, or zero.</summary>
-    public TimeSpan At(long now) => _since is { } since ? TimeSpan.FromTicks(now - since) : TimeSpan.Zero;
+    public TimeSpan At(Instant now) => _since is { } since ? now - since : TimeSpan.Zero;
 
-    public TimeSpan Update(long now, bool holds)
+    public TimeSpan Update(Instant now, bool holds)
     {
         if (holds)
         {

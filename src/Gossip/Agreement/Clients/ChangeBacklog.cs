@@ -1,15 +1,17 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>The changes that a <see cref="RegisterClient"/> has not sent yet, in the order of their requests. No operation visits all of them.</summary>
 internal sealed class ChangeBacklog
 {
     private readonly SortedDictionary<long, BackloggedChange> _changes = [];
-    private readonly SortedSet<(long Deadline, long Order)> _deadlines = [];
+    private readonly SortedSet<(Instant Deadline, long Order)> _deadlines = [];
     private long _lastOrder;
 
     public int Count => _changes.Count;
 
-    public long NextDeadline => Count == 0 ? long.MaxValue : _deadlines.Min.Deadline;
+    public Instant NextDeadline => Count == 0 ? Instant.Never : _deadlines.Min.Deadline;
 
     public void Add(BackloggedChange change)
     {
@@ -32,4 +34,4 @@ internal sealed class ChangeBacklog
 }
 
 /// <summary>A change that waits until its client has capacity for it.</summary>
-internal sealed record BackloggedChange(long Ticket, ReadOnlyMemory<byte> Body, long RequestedAt, long Deadline);
+internal sealed record BackloggedChange(long Ticket, ReadOnlyMemory<byte> Body, Instant RequestedAt, Instant Deadline);

@@ -14,7 +14,7 @@ internal sealed class ChangeSender(
     IClientNetwork? network)
 {
     /// <summary>Sends a change to the presumed coordinator.</summary>
-    public void Send(long now, PendingChange pending)
+    public void Send(Instant now, PendingChange pending)
     {
         if (epoch.Configuration is null || pending.Deadline <= now)
         {
@@ -25,7 +25,7 @@ internal sealed class ChangeSender(
         SendTo(now, pending, coordinator.GetTarget(epoch.Configuration), takeOver: false);
     }
 
-    public void SendTo(long now, PendingChange pending, NodeId target, bool takeOver)
+    public void SendTo(Instant now, PendingChange pending, NodeId target, bool takeOver)
     {
         if (target != pending.Target)
         {
@@ -38,8 +38,8 @@ internal sealed class ChangeSender(
         pending.IsPausing = false;
         pending.TakeOverOnRetry = true;
         pending.TakesOver = takeOver;
-        var timeout = coordinator.GetTimeout(pending).Ticks;
-        pending.RetryAt = now + timeout + random.NextTicks(timeout / 2);
+        var timeout = coordinator.GetTimeout(pending);
+        pending.RetryAt = now + timeout + random.NextDuration(timeout.DividedBy(2));
 
         // A second copy would only wait behind the first. A heartbeat shows if the first was lost.
         var isUnderWay = pending.HasCopyAt(pending.Target) && network?.AnswersHeartbeats(pending.Target) == true;
@@ -54,7 +54,7 @@ internal sealed class ChangeSender(
     /// </summary>
     public bool MayOvertake(PendingChange pending) => pending.IsUrgent || pending.Body.IsEmpty || changes.FitsBypass(pending);
 
-    public void SendCopy(long now, PendingChange pending, NodeId to, bool takeOver)
+    public void SendCopy(Instant now, PendingChange pending, NodeId to, bool takeOver)
     {
         pending.AddCopy(to, now);
         if (pending.After == Proposal.NoSerial)
@@ -64,7 +64,7 @@ internal sealed class ChangeSender(
 
         changes.SetKeepsOrder(pending, !MayOvertake(pending));
         var change = new Change(pending.Id, changes.FirstOutstanding, pending.Body);
-        var remaining = TimeSpan.FromTicks(pending.Deadline - now);
+        var remaining = pending.Deadline - now;
         var registerId = epoch.Register.Epoch > 0 ? epoch.Register.Id : Guid.Empty;
         var known = reads.Known.Value?.Position ?? Position.None;
         var proposal = new Proposal(change, remaining, takeOver, known, registerId, pending.After, pending.Questions)
@@ -74,10 +74,10 @@ internal sealed class ChangeSender(
         outbox.Proposals.Add((to, proposal));
     }
 
-    public void Pause(long now, PendingChange pending, bool takeOverOnRetry)
+    public void Pause(Instant now, PendingChange pending, bool takeOverOnRetry)
     {
         pending.IsPausing = true;
         pending.TakeOverOnRetry = takeOverOnRetry;
-        pending.RetryAt = now + timing.BusyDelay.Ticks + random.NextTicks(timing.BusyDelay.Ticks);
+        pending.RetryAt = now + timing.BusyDelay + random.NextDuration(timing.BusyDelay);
     }
 }

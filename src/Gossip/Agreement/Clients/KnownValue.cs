@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>The latest chosen value that a client keeps, so that it gets later values as deltas. Pure (no I/O or clocks).</summary>
@@ -7,7 +9,7 @@ namespace Gossip.Agreement;
 internal sealed class KnownValue(Acceptor? own)
 {
     /// <summary>How long a value is kept that a voter sent in place of answers. Such a voter has an older version, and would send it whole again.</summary>
-    private static readonly long Retention = TimeSpan.FromMinutes(1).Ticks;
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(1);
 
     public RegisterValue? Value { get; private set; }
 
@@ -18,11 +20,11 @@ internal sealed class KnownValue(Acceptor? own)
     public long Height { get; private set; }
 
     /// <summary>The time at which <see cref="Expire"/> is due.</summary>
-    public long KeptUntil { get; private set; } = long.MaxValue;
+    public Instant KeptUntil { get; private set; } = Instant.Never;
 
     public void OnHeight(long height) => Height = Math.Max(Height, height);
 
-    public void Set(long now, RegisterValue value, Ballot ballot, bool wasSent)
+    public void Set(Instant now, RegisterValue value, Ballot ballot, bool wasSent)
     {
         Value = value;
         Ballot = ballot;
@@ -32,11 +34,11 @@ internal sealed class KnownValue(Acceptor? own)
         }
     }
 
-    public void Expire(long now)
+    public void Expire(Instant now)
     {
         if (KeptUntil <= now)
         {
-            KeptUntil = long.MaxValue;
+            KeptUntil = Instant.Never;
         }
     }
 
@@ -48,7 +50,7 @@ internal sealed class KnownValue(Acceptor? own)
             return;
         }
 
-        if (!isStandby && KeptUntil == long.MaxValue)
+        if (!isStandby && KeptUntil == Instant.Never)
         {
             Value = null;
         }

@@ -1,7 +1,9 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>A change that has not been answered yet.</summary>
-internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long ticket, long deadline)
+internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long ticket, Instant deadline)
 {
     /// <summary>The ticket of the empty change that the client itself sends after an inconclusive read.</summary>
     public const long ConfirmationTicket = 0;
@@ -15,7 +17,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     private const int MaxRedirects = 3;
 
     /// <summary>The nodes that have a copy of the change or may still get one, and have not answered it.</summary>
-    private readonly List<(NodeId To, long SentAt)> _copies = new(1);
+    private readonly List<(NodeId To, Instant SentAt)> _copies = new(1);
 
     public ChangeId Id { get; } = id;
 
@@ -23,9 +25,9 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public long Ticket { get; } = ticket;
 
-    public long Deadline { get; } = deadline;
+    public Instant Deadline { get; } = deadline;
 
-    public long BeganAt { get; init; }
+    public Instant BeganAt { get; init; }
 
     /// <summary>See <see cref="Proposal.After"/>. Once it is a serial, all retries must keep it.</summary>
     public long After { get; set; }
@@ -39,7 +41,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     public bool IsUrgent { get; init; }
 
     /// <summary>The ticks within which the caller wants the answer. The waits before a takeover are parts of them.</summary>
-    public long Budget => (Deadline - BeganAt) / (IsUrgent ? UrgentOverlap : 1);
+    public TimeSpan Budget => (Deadline - BeganAt).DividedBy(IsUrgent ? UrgentOverlap : 1);
 
     public bool IsSent { get; set; }
 
@@ -47,7 +49,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     public bool KeepsOrder { get; set; }
 
     /// <summary>When the current attempt began.</summary>
-    public long SentAt { get; set; }
+    public Instant SentAt { get; set; }
 
     /// <summary>
     /// Whether the retry is being delayed, because a proposer was busy or was not the coordinator. No node is working on the change during the pause.
@@ -59,7 +61,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public bool TakeOverOnRetry { get; set; }
 
-    public long RetryAt { get; set; }
+    public Instant RetryAt { get; set; }
 
     /// <summary>The least time that each target gets. It does not double, because a change may have to pass several silent voters.</summary>
     public TimeSpan MinTimeout { get; set; }
@@ -76,23 +78,25 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
     public bool MayRedirect => Redirects < MaxRedirects;
 
     /// <summary>Since when the change would prefer another target, because its own makes no progress.</summary>
-    public long OverdueSince { get; private set; } = long.MaxValue;
+    public Instant OverdueSince { get; private set; } = Instant.Never;
 
-    public bool IsOverdue => OverdueSince != long.MaxValue;
+    public bool IsOverdue => OverdueSince != Instant.Never;
 
-    public void MarkOverdue(long now) => OverdueSince = Math.Min(OverdueSince, now);
+    public void MarkOverdue(Instant now) => OverdueSince = Instant.Min(OverdueSince, now);
 
-    public void ClearOverdue() => OverdueSince = long.MaxValue;
+    public void ClearOverdue() => OverdueSince = Instant.Never;
 
     /// <summary>Whether an urgent change has used up its budget. The duration of the next renewal then covers the further wait.</summary>
-    public bool IsReplaced(long now) => IsUrgent && now - BeganAt >= Budget;
+    public bool IsReplaced(Instant now) => IsUrgent && now - BeganAt >= Budget;
 
     public bool IsWaitingFor(NodeId node) => Target == node && !IsPausing;
 
     public bool HasCopyAt(NodeId node) => _copies.Exists(copy => copy.To == node);
 
-    public void AddCopy(NodeId node, long now) => _copies.Add((node, now));
+    public void AddCopy(NodeId node, Instant now) => _copies.Add((node, now));
 
     /// <summary>Forgets the copies for a node that are answered or lost.</summary>
-    public void RemoveCopies(NodeId node, long sentBefore = long.MaxValue) => _copies.RemoveAll(copy => copy.To == node && copy.SentAt < sentBefore);
+    public void RemoveCopies(NodeId node) => RemoveCopies(node, sentBefore: Instant.Never);
+
+    public void RemoveCopies(NodeId node, Instant sentBefore) => _copies.RemoveAll(copy => copy.To == node && copy.SentAt < sentBefore);
 }

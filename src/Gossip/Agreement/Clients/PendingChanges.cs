@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>The changes of a <see cref="RegisterClient"/> that have a sequence number, but no answer yet. They are ordered by that number.</summary>
@@ -33,14 +35,14 @@ internal sealed class PendingChanges(NodeInstance self, int maxBypassedBytes)
 
     public bool HasCapacity => Count < MaxInFlight && Bytes < MaxInFlightBytes && _sequence + 1 - FirstOutstanding < MaxSequenceSpan;
 
-    public long NextDeadline
+    public Instant NextDeadline
     {
         get
         {
-            var next = long.MaxValue;
+            var next = Instant.Never;
             foreach (var pending in All)
             {
-                next = Math.Min(next, Math.Min(pending.Deadline, pending.RetryAt));
+                next = Instant.Min(next, Instant.Min(pending.Deadline, pending.RetryAt));
             }
 
             return next;

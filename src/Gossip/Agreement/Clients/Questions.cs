@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Agreement;
@@ -14,7 +15,7 @@ internal interface IQuestion
 internal interface IAnswerer
 {
     /// <summary>Answers a question from a value, which may not be chosen yet. Never throws. The answer is empty if the question is not understood.</summary>
-    byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question);
+    byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question);
 }
 
 /// <summary>The questions of the reads that share a message. A node of an older library version ignores them, and sends the value.</summary>
@@ -36,7 +37,7 @@ internal sealed partial record Questions([Field(1, MaxCount = Questions.MaxCount
     public int SizeHint => EncodedItem.SizeOf(Items);
 
     /// <summary>Answers the first questions, at least one.</summary>
-    public Findings Answer(long now, IAnswerer answerer, RegisterValue value)
+    public Findings Answer(Instant now, IAnswerer answerer, RegisterValue value)
     {
         var answers = ImmutableArray.CreateBuilder<EncodedItem>();
         var bytes = 0;

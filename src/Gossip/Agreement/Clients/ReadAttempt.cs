@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>One query of <see cref="ClientReads"/>. Its replies still count after a retry has begun, because a large answer can outlast any timeout.</summary>
@@ -5,7 +7,7 @@ namespace Gossip.Agreement;
 /// <param name="Tag">The tag of the requests, which rises from one attempt to the next.</param>
 /// <param name="StartedAt">When the requests were first sent.</param>
 /// <param name="Asked">The tickets of the reads whose questions were sent, in their order.</param>
-internal sealed record ReadAttempt(QuorumRead Query, ulong Tag, long StartedAt, long[] Asked)
+internal sealed record ReadAttempt(QuorumRead Query, ulong Tag, Instant StartedAt, long[] Asked)
 {
     /// <summary>The requests that have no reply yet.</summary>
     public List<AcceptorRequest> Unanswered { get; } = [];

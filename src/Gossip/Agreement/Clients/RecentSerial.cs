@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the latest <see cref="RegisterValue.Serial"/> that a client learned, for use as <see cref="Proposal.After"/>.</summary>
@@ -11,15 +13,15 @@ internal sealed class RecentSerial
     /// How long a serial is given to new changes. An older one is safe too, but the change could be refused needlessly. This time plus the longest timeout of a
     /// change stays well below <see cref="ProposerTiming.SessionRetention"/>.
     /// </summary>
-    private static readonly long Lifetime = TimeSpan.FromMinutes(1).Ticks;
+    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
     private long _serial;
-    private long _learnedAt;
+    private Instant _learnedAt;
 
     /// <summary>Gets the serial, or <see cref="Proposal.NoSerial"/> if there is no recent one.</summary>
-    public long Get(long now) => now - _learnedAt < Lifetime ? _serial : Proposal.NoSerial;
+    public long Get(Instant now) => now - _learnedAt < Lifetime ? _serial : Proposal.NoSerial;
 
-    public void Set(long now, long serial)
+    public void Set(Instant now, long serial)
     {
         _learnedAt = now;
         _serial = serial;

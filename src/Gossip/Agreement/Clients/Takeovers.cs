@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -14,12 +16,12 @@ internal sealed class Takeovers(
     /// <summary>A poll lasts at least one part in so many of a change's timeout. A poll that begins in time has half of it.</summary>
     private const int PartsOfPoll = 3;
 
-    private long _nextInquiry;
+    private Instant _nextInquiry;
 
-    public long NextDeadline => poll.IsRunning ? poll.NextDeadline : FindPollTime();
+    public Instant NextDeadline => poll.IsRunning ? poll.NextDeadline : FindPollTime();
 
     /// <summary>Polls the voters while a change is late, and decides about the overdue ones.</summary>
-    public void Update(long now)
+    public void Update(Instant now)
     {
         if (epoch.Configuration is not { } voters)
         {
@@ -43,7 +45,7 @@ internal sealed class Takeovers(
     }
 
     /// <summary>Handles a node that has decided a change. If it is a new coordinator, the overdue changes follow it.</summary>
-    public void OnDecided(long now, NodeId from)
+    public void OnDecided(Instant now, NodeId from)
     {
         coordinator.OnAnswer(now, from);
         if (poll.IsRunning)
@@ -53,7 +55,7 @@ internal sealed class Takeovers(
     }
 
     /// <summary>Resends the changes that a node has provably not got, and goes on waiting for those that make progress.</summary>
-    public void OnHeartbeatReply(long now, NodeId from, HeartbeatReply reply)
+    public void OnHeartbeatReply(Instant now, NodeId from, HeartbeatReply reply)
     {
         var hasReturned = coordinator.OnReachable(from);
         poll.OnReply(now, from, reply);
@@ -66,7 +68,7 @@ internal sealed class Takeovers(
 
             if (reply.Holds(pending.Id))
             {
-                OnProgress(now, pending, now - reply.StalledFor.Ticks);
+                OnProgress(now, pending, now - reply.StalledFor);
             }
             else if (reply.HasOvertaken)
             {
@@ -85,7 +87,7 @@ internal sealed class Takeovers(
     /// Handles a node that cannot be reached, or of which a connection has ended. A healthy node closes connections too. So its changes are overdue only
     /// when the poll fails to reach it as well.
     /// </summary>
-    public void OnUnreachable(long now, NodeId node, bool hasOnlyClosed)
+    public void OnUnreachable(Instant now, NodeId node, bool hasOnlyClosed)
     {
         var isConfirmed = (coordinator.HasFailed(node) && !hasOnlyClosed) || !poll.CanPoll(node);
         coordinator.OnUnreachable(node, epoch.Configuration);
@@ -109,7 +111,7 @@ internal sealed class Takeovers(
             }
             else
             {
-                pending.RetryAt = Math.Min(pending.RetryAt, now + timing.RedialTime.Ticks);
+                pending.RetryAt = Instant.Min(pending.RetryAt, now + timing.RedialTime);
             }
         }
 
@@ -117,7 +119,7 @@ internal sealed class Takeovers(
     }
 
     /// <summary>Resends the changes that a replaced connection to a node may have lost. Their next retry could come after their deadline.</summary>
-    public void OnConnectionReplaced(long now, NodeId node)
+    public void OnConnectionReplaced(Instant now, NodeId node)
     {
         foreach (var pending in changes.All)
         {
@@ -131,7 +133,7 @@ internal sealed class Takeovers(
         }
     }
 
-    public void OnNotLeader(long now, NodeId from, PendingChange pending, NodeId leader)
+    public void OnNotLeader(Instant now, NodeId from, PendingChange pending, NodeId leader)
     {
         if (from != pending.Target)
         {
@@ -153,7 +155,7 @@ internal sealed class Takeovers(
     }
 
     /// <summary>Resends a change after its timeout has expired, or after a pause. Call <see cref="Update"/> afterwards.</summary>
-    public void Retry(long now, PendingChange pending)
+    public void Retry(Instant now, PendingChange pending)
     {
         pending.Redirects = 0;
         if (pending is { IsPausing: true, TakeOverOnRetry: false } || coordinator.HasMovedOn(pending))
@@ -166,7 +168,7 @@ internal sealed class Takeovers(
         if (isSlow && pending.IsUrgent)
         {
             sender.Send(now, pending);
-            pending.RetryAt = coordinator.AnsweredAt + pending.AttemptTimeout.Ticks; // without a longer timeout, because a lease is running out
+            pending.RetryAt = coordinator.AnsweredAt + pending.AttemptTimeout; // without a longer timeout, because a lease is running out
             return;
         }
 
@@ -186,12 +188,12 @@ internal sealed class Takeovers(
     }
 
     /// <summary>Sends an overdue change to its target again, if <see cref="Update"/> has found no better one.</summary>
-    public void Repeat(long now, PendingChange pending) => sender.SendTo(now, pending, pending.Target, takeOver: false);
+    public void Repeat(Instant now, PendingChange pending) => sender.SendTo(now, pending, pending.Target, takeOver: false);
 
     /// <summary>The poll begins halfway through a timeout, so that it has seen whether the rounds go on when the timeout expires.</summary>
-    private long FindPollTime()
+    private Instant FindPollTime()
     {
-        var time = long.MaxValue;
+        var time = Instant.Never;
         if (changes.Count == 0 || epoch.Configuration?.Acceptors.Any(voter => poll.CanPoll(voter.Node)) != true)
         {
             return time;
@@ -201,14 +203,14 @@ internal sealed class Takeovers(
         {
             if (pending is { IsSent: true, IsPausing: false })
             {
-                time = Math.Min(time, pending.RetryAt - (coordinator.GetTimeout(pending).Ticks / 2));
+                time = Instant.Min(time, pending.RetryAt - coordinator.GetTimeout(pending).DividedBy(2));
             }
         }
 
         return time;
     }
 
-    private void Decide(long now, List<PendingChange> overdue, Configuration voters)
+    private void Decide(Instant now, List<PendingChange> overdue, Configuration voters)
     {
         var silent = overdue[0].Target;
         var hearsMajority = voters.Acceptors.Count(voter => poll.Hears(now, voter.Node)) >= voters.Majority;
@@ -222,7 +224,7 @@ internal sealed class Takeovers(
             return;
         }
 
-        var hasSteadyContact = poll.GetContactTime(now, voters) + timing.Patience.Ticks <= now;
+        var hasSteadyContact = poll.GetContactTime(now, voters) + timing.Patience <= now;
         if (hasSteadyContact && (!isInDoubt || overdue.Exists(pending => pending.OverdueSince + coordinator.GetPatience(pending) <= now)))
         {
             AskToTakeOver(now, voter, silent, voters);
@@ -230,7 +232,7 @@ internal sealed class Takeovers(
         else if (poll.SeesRounds && now >= _nextInquiry)
         {
             // The rounds may be those of a new coordinator. The voter then decides the change, or names that coordinator.
-            _nextInquiry = now + timing.TakeoverTimeout.Ticks;
+            _nextInquiry = now + timing.TakeoverTimeout;
             sender.SendCopy(now, overdue.MinBy(static pending => pending.Body.Length)!, voter, takeOver: false);
         }
     }
@@ -239,14 +241,14 @@ internal sealed class Takeovers(
     /// Whether this node is the target, and has had too little time to reply. After its pause, the poll may begin when the change is overdue. Another target
     /// gets no such time, because it may be lost, and each further pause of this node would delay the takeover.
     /// </summary>
-    private bool IsPollTooShort(long now, PendingChange pending)
+    private bool IsPollTooShort(Instant now, PendingChange pending)
     {
         var mayStillReply = pending.Target == self && !pending.IsPausing && poll.CanPoll(self) && !coordinator.HasFailed(self);
-        return mayStillReply && poll.GetAge(now) < pending.MinTimeout.Ticks / PartsOfPoll;
+        return mayStillReply && poll.GetAge(now) < pending.MinTimeout.DividedBy(PartsOfPoll);
     }
 
     /// <summary>Chooses the next voter after the silent one that this node hears. All nodes use that order, so they rarely ask different voters.</summary>
-    private NodeId? ChooseVoter(long now, Configuration voters, NodeId silent, bool mayBeSelf)
+    private NodeId? ChooseVoter(Instant now, Configuration voters, NodeId silent, bool mayBeSelf)
     {
         var nodes = voters.Acceptors.Select(static voter => voter.Node).ToList();
         var first = nodes.IndexOf(silent) + 1;
@@ -266,7 +268,7 @@ internal sealed class Takeovers(
         return null;
     }
 
-    private void AskToTakeOver(long now, NodeId voter, NodeId silent, Configuration voters)
+    private void AskToTakeOver(Instant now, NodeId voter, NodeId silent, Configuration voters)
     {
         poll.End(now, voters);
         coordinator.Node = voter;
@@ -277,7 +279,7 @@ internal sealed class Takeovers(
         }
     }
 
-    private void OnInquiryAnswered(long now, NodeId from, PendingChange pending, NodeId leader)
+    private void OnInquiryAnswered(Instant now, NodeId from, PendingChange pending, NodeId leader)
     {
         if (pending.IsOverdue && !leader.IsNone && leader != from && leader != pending.Target)
         {
@@ -286,7 +288,7 @@ internal sealed class Takeovers(
         }
     }
 
-    private void Follow(long now, NodeId leader)
+    private void Follow(Instant now, NodeId leader)
     {
         foreach (var pending in changes.All.Where(static pending => pending.IsOverdue))
         {
@@ -298,10 +300,10 @@ internal sealed class Takeovers(
         }
     }
 
-    private static void OnProgress(long now, PendingChange pending, long progressAt)
+    private static void OnProgress(Instant now, PendingChange pending, Instant progressAt)
     {
-        var dueAt = Math.Min(progressAt, now) + pending.AttemptTimeout.Ticks;
-        pending.RetryAt = Math.Max(pending.RetryAt, dueAt);
+        var dueAt = Instant.Min(progressAt, now) + pending.AttemptTimeout;
+        pending.RetryAt = Instant.Max(pending.RetryAt, dueAt);
         if (dueAt > now)
         {
             pending.ClearOverdue();
@@ -309,7 +311,7 @@ internal sealed class Takeovers(
     }
 
     /// <summary>Handles a reply by the bypass from a node that lacks the change. The change may be behind large frames, or in a stalled connection.</summary>
-    private void OnOvertaken(long now, PendingChange pending, HeartbeatReply reply)
+    private void OnOvertaken(Instant now, PendingChange pending, HeartbeatReply reply)
     {
         if (!pending.IsOverdue)
         {
@@ -321,9 +323,9 @@ internal sealed class Takeovers(
         }
     }
 
-    private void ResendIfLost(long now, PendingChange pending, HeartbeatReply reply)
+    private void ResendIfLost(Instant now, PendingChange pending, HeartbeatReply reply)
     {
-        pending.RemoveCopies(pending.Target, sentBefore: (long)reply.Tag);
+        pending.RemoveCopies(pending.Target, sentBefore: new Instant((long)reply.Tag));
         if (!pending.HasCopyAt(pending.Target))
         {
             sender.SendCopy(now, pending, pending.Target, pending.TakesOver);

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -6,21 +8,18 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClientNetwork? network)
 {
-    /// <summary>The time of what has been so for as long as this node knows.</summary>
-    private const long Always = long.MinValue / 2;
-
     /// <summary>Each voter's last reply to the running poll, with the poll's age at that time.</summary>
-    private readonly Dictionary<NodeId, (long Age, ulong Round)> _replies = [];
+    private readonly Dictionary<NodeId, (TimeSpan Age, ulong Round)> _replies = [];
 
     /// <summary>When each voter's last silence ended. It outlasts a poll.</summary>
-    private readonly Dictionary<NodeId, long> _heardSince = [];
-    private long _beganAt;
-    private long _pausedFor;
+    private readonly Dictionary<NodeId, Instant> _heardSince = [];
+    private Instant _beganAt;
+    private TimeSpan _pausedFor;
     private ulong _firstRound;
 
-    public bool IsRunning => NextDeadline != long.MaxValue;
+    public bool IsRunning => NextDeadline != Instant.Never;
 
-    public long NextDeadline { get; private set; } = long.MaxValue;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Whether a voter has promised a further round during this poll. Some coordinator then works, at least for other nodes.</summary>
     public bool SeesRounds { get; private set; }
@@ -29,12 +28,12 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
     public bool CanPoll(NodeId voter) => network?.KnowsHeartbeats(voter) == true;
 
     /// <summary>Begins the poll, or repeats it if that is due.</summary>
-    public void Run(long now, RegisterId register, Configuration voters)
+    public void Run(Instant now, RegisterId register, Configuration voters)
     {
         if (!IsRunning)
         {
             _beganAt = now;
-            _pausedFor = 0;
+            _pausedFor = TimeSpan.Zero;
         }
         else if (now < NextDeadline)
         {
@@ -42,14 +41,14 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
         }
 
         _pausedFor += GetLatestPause(now);
-        NextDeadline = now + timing.Timeout.Ticks;
+        NextDeadline = now + timing.Timeout;
         foreach (var voter in voters.Acceptors.Where(voter => CanPoll(voter.Node)))
         {
-            outbox.Requests.Add(new Heartbeat { To = voter, Register = register, Tag = (ulong)now });
+            outbox.Requests.Add(new Heartbeat { To = voter, Register = register, Tag = (ulong)now.Ticks });
         }
     }
 
-    public void End(long now, Configuration voters)
+    public void End(Instant now, Configuration voters)
     {
         if (!IsRunning)
         {
@@ -66,13 +65,13 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
             _heardSince.Remove(former);
         }
 
-        NextDeadline = long.MaxValue;
+        NextDeadline = Instant.Never;
         SeesRounds = false;
         _replies.Clear();
         _firstRound = 0;
     }
 
-    public void OnReply(long now, NodeId voter, HeartbeatReply reply)
+    public void OnReply(Instant now, NodeId voter, HeartbeatReply reply)
     {
         if (!IsRunning || !CanPoll(voter))
         {
@@ -96,27 +95,27 @@ internal sealed class VoterPoll(ClientTiming timing, ClientOutbox outbox, IClien
         _replies[voter] = (GetAge(now), reply.PromisedRound);
     }
 
-    public bool Hears(long now, NodeId voter) => !CanPoll(voter) || (_replies.ContainsKey(voter) && !IsSilent(now, voter));
+    public bool Hears(Instant now, NodeId voter) => !CanPoll(voter) || (_replies.ContainsKey(voter) && !IsSilent(now, voter));
 
     /// <summary>Whether a voter has missed rounds that another has seen. Its bid would be too low.</summary>
     public bool Lags(NodeId voter) => _replies.TryGetValue(voter, out var own) && _replies.Values.Any(other => other.Round > own.Round);
 
     /// <summary>Whether the poll has begun so recently that a healthy voter's first reply may be under way.</summary>
-    public bool IsNew(long now) => now - _beganAt < timing.Timeout.Ticks;
+    public bool IsNew(Instant now) => now - _beganAt < timing.Timeout;
 
-    /// <summary>Gets the ticks for which the poll has run. This node's own pauses do not count, because it has asked no voter in them.</summary>
-    public long GetAge(long now) => now - _beganAt - _pausedFor - GetLatestPause(now);
+    /// <summary>Gets the time for which the poll has run. This node's own pauses do not count, because it has asked no voter in them.</summary>
+    public TimeSpan GetAge(Instant now) => now - _beganAt - _pausedFor - GetLatestPause(now);
 
     /// <summary>Gets the time since which this node has heard a majority without a break. If it hears fewer, the time is that for all of those.</summary>
-    public long GetContactTime(long now, Configuration voters) => voters.Acceptors
+    public Instant GetContactTime(Instant now, Configuration voters) => voters.Acceptors
         .Where(voter => Hears(now, voter.Node))
-        .Select(voter => _heardSince.GetValueOrDefault(voter.Node, Always))
+        .Select(voter => _heardSince.GetValueOrDefault(voter.Node, Instant.LongAgo))
         .Order()
         .Take(voters.Majority)
         .LastOrDefault(now);
 
-    private bool IsSilent(long now, NodeId voter) => GetAge(now) - _replies.GetValueOrDefault(voter).Age >= timing.TakeoverTimeout.Ticks;
+    private bool IsSilent(Instant now, NodeId voter) => GetAge(now) - _replies.GetValueOrDefault(voter).Age >= timing.TakeoverTimeout;
 
-    /// <summary>Gets the ticks by which the poll's next run is late. A long pause counts as an outage, because earlier replies are outdated.</summary>
-    private long GetLatestPause(long now) => now > NextDeadline && now - NextDeadline < timing.Patience.Ticks ? now - NextDeadline : 0;
+    /// <summary>Gets the time by which the poll's next run is late. A long pause counts as an outage, because earlier replies are outdated.</summary>
+    private TimeSpan GetLatestPause(Instant now) => now > NextDeadline && now - NextDeadline < timing.Patience ? now - NextDeadline : TimeSpan.Zero;
 }

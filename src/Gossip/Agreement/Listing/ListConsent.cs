@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -21,19 +23,19 @@ internal sealed class ListConsent(AgreementContext context)
     private static readonly TimeSpan PromiseTime = 2 * PollTime;
 
     private readonly HashSet<NodeId> _consenting = [];
-    private (Guid Id, RegisterId Register, long Until) _plan;
-    private (Guid Id, long Until) _promise = (default, long.MinValue);
-    private (Guid Id, ulong Tag, long Until) _poll = (default, FirstTag, long.MinValue);
-    private long _askAt = long.MinValue;
+    private (Guid Id, RegisterId Register, Instant Until) _plan;
+    private (Guid Id, Instant Until) _promise = (default, Instant.LongAgo);
+    private (Guid Id, ulong Tag, Instant Until) _poll = (default, FirstTag, Instant.LongAgo);
+    private Instant _askAt = Instant.LongAgo;
 
-    public bool HasConsented(long now, NodeId node, Guid plan) => _poll.Id == plan && now < _poll.Until && _consenting.Contains(node);
+    public bool HasConsented(Instant now, NodeId node, Guid plan) => _poll.Id == plan && now < _poll.Until && _consenting.Contains(node);
 
-    public bool MayGive(long now, Guid plan) => !context.IsQuorate && (_promise.Id == plan || now >= _promise.Until);
+    public bool MayGive(Instant now, Guid plan) => !context.IsQuorate && (_promise.Id == plan || now >= _promise.Until);
 
     /// <summary>Offers this node's consent, asks for that of the others, or does neither.</summary>
-    public void OnDecided(long now, ListFacts facts, Awaits awaits)
+    public void OnDecided(Instant now, ListFacts facts, Awaits awaits)
     {
-        _plan = awaits == Awaits.Creator ? (facts.Plan, context.Client.Register, now + PollTime.Ticks) : default;
+        _plan = awaits == Awaits.Creator ? (facts.Plan, context.Client.Register, now + PollTime) : default;
         if (awaits == Awaits.Consent)
         {
             Poll(now, facts);
@@ -42,7 +44,7 @@ internal sealed class ListConsent(AgreementContext context)
 
     /// <summary>Gets the plan to which this node consents, and promises to keep to it. Empty if there is none.</summary>
     /// <remarks>A search for copies uses the same request. It gets no consent, because the promise would delay the next plan.</remarks>
-    public Guid Answer(long now, RegisterCopyRequest request)
+    public Guid Answer(Instant now, RegisterCopyRequest request)
     {
         var hasPlan = _plan.Id != Guid.Empty && now < _plan.Until && _plan.Register == context.Client.Register;
         if (request.Tag <= FirstTag || !hasPlan || !MayGive(now, _plan.Id))
@@ -50,7 +52,7 @@ internal sealed class ListConsent(AgreementContext context)
             return Guid.Empty;
         }
 
-        _promise = (_plan.Id, now + PromiseTime.Ticks);
+        _promise = (_plan.Id, now + PromiseTime);
         return _plan.Id;
     }
 
@@ -62,17 +64,17 @@ internal sealed class ListConsent(AgreementContext context)
         }
     }
 
-    private void Poll(long now, ListFacts facts)
+    private void Poll(Instant now, ListFacts facts)
     {
         if (_poll.Id != facts.Plan || now >= _poll.Until)
         {
-            _poll = (facts.Plan, _poll.Tag + 1, now + PollTime.Ticks);
+            _poll = (facts.Plan, _poll.Tag + 1, now + PollTime);
             _consenting.Clear();
         }
 
         if (now >= _askAt)
         {
-            _askAt = now + context.Setup.SuccessionTiming.RetryInterval.Ticks;
+            _askAt = now + context.Setup.SuccessionTiming.RetryInterval;
             var request = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(facts.Plan, 0), Tag = _poll.Tag };
             foreach (var peer in facts.Unconsenting.Where(static peer => peer.Notice is not null))
             {

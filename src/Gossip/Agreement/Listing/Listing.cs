@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -22,7 +23,7 @@ internal sealed class Listing(AgreementContext context)
         return voter => UnlistedVoters.IsLost(voter, list, context);
     }
 
-    public ListFacts Observe(long now)
+    public ListFacts Observe(Instant now)
     {
         var list = Read();
         var others = context.Peers.Values.Where(peer => MustConsent(peer, list)).ToList();
@@ -34,7 +35,7 @@ internal sealed class Listing(AgreementContext context)
         {
             MayConsent = Consent.MayGive(now, plan),
             MayPredateVoters = context.Configuration?.Acceptors.Any(voter => !context.IsPresent(voter.Node)) == true
-                && now - context.EpochKnownSince < (NodeList.MaxLag + NodeList.MaxAge).Ticks,
+                && now - context.EpochKnownSince < NodeList.MaxLag + NodeList.MaxAge,
         };
     }
 

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -10,26 +12,26 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
     private const int StalledAfter = 2;
 
     /// <summary>The wait from which an answer is late, and the interval of the heartbeats. Four fit into <see cref="ClientTiming.TakeoverTimeout"/>.</summary>
-    private static readonly long Period = TimeSpan.FromMilliseconds(150).Ticks;
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(150);
 
     /// <summary>When the voters whose votes are missing have last replied.</summary>
-    private readonly Dictionary<NodeId, long> _repliedAt = [];
+    private readonly Dictionary<NodeId, Instant> _repliedAt = [];
 
     /// <summary>The heartbeats that each late node was sent since its last reply on the ordinary connection.</summary>
     private Dictionary<NodeId, int> _unanswered = [];
 
-    public long NextDeadline { get; private set; } = long.MaxValue;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     /// <summary>Sends the heartbeats that are due.</summary>
-    public void Update(long now)
+    public void Update(Instant now)
     {
         if (context.Client.WaitingCount == 0 && !context.Proposer.AwaitsVotes)
         {
-            NextDeadline = long.MaxValue;
+            NextDeadline = Instant.Never;
             _repliedAt.Clear();
             _unanswered.Clear();
         }
-        else if (NextDeadline == long.MaxValue)
+        else if (NextDeadline == Instant.Never)
         {
             NextDeadline = now + Period;
         }
@@ -40,10 +42,10 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
         }
     }
 
-    public void OnHeartbeat(long now, NodeInstance from, Heartbeat heartbeat)
+    public void OnHeartbeat(Instant now, NodeInstance from, Heartbeat heartbeat)
     {
         var (first, last) = proposals.FindHeld(from);
-        var stalledFor = TimeSpan.FromTicks(now - GetProgressTime(now));
+        var stalledFor = now - GetProgressTime(now);
         var reply = new HeartbeatReply(heartbeat.HasOvertaken, stalledFor, first, last)
         {
             From = context.Setup.Acceptor,
@@ -54,7 +56,7 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
         context.Outbox.Replies.Add(new GatedReply(from, reply, null, null));
     }
 
-    public void OnReply(long now, NodeId from, HeartbeatReply reply)
+    public void OnReply(Instant now, NodeId from, HeartbeatReply reply)
     {
         if (context.Proposer.AwaitedNodes.Contains(from))
         {
@@ -71,7 +73,7 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
         slowness.OnHeartbeatReply(now, from, reply);
     }
 
-    private void Send(long now)
+    private void Send(Instant now)
     {
         var late = context.Client.FindAwaitedNodes(since: now - Period);
         if (context.Proposer.PhaseBeganAt <= now - Period)
@@ -82,14 +84,14 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
         _unanswered = late.Distinct().Where(context.AnswersHeartbeats).ToDictionary(static node => node, node => _unanswered.GetValueOrDefault(node) + 1);
         foreach (var (node, count) in _unanswered)
         {
-            context.Outbox.Requests.Add((node, new Heartbeat { Tag = (ulong)now, IsLinkStalled = count > StalledAfter }));
+            context.Outbox.Requests.Add((node, new Heartbeat { Tag = (ulong)now.Ticks, IsLinkStalled = count > StalledAfter }));
         }
     }
 
     /// <summary>
     /// A phase makes progress while a majority replies, but only for as long as its bytes can explain the wait. Otherwise another voter may do better.
     /// </summary>
-    private long GetProgressTime(long now)
+    private Instant GetProgressTime(Instant now)
     {
         var proposer = context.Proposer;
         var awaited = proposer.AwaitedNodes.ToList();
@@ -101,6 +103,6 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
         var firstRepliesDueAt = proposer.PhaseBeganAt + (2 * Period);
         var majorityRepliedAt = awaited.Select(node => _repliedAt.GetValueOrDefault(node)).OrderDescending().ElementAtOrDefault(proposer.VotesLacking - 1);
         var transferEndsBy = proposer.PhaseBeganAt + SlowLinks.GetAllowance(awaited.Max(repeats.GetUnansweredBytes));
-        return Math.Min(Math.Max(majorityRepliedAt, firstRepliesDueAt), Math.Min(transferEndsBy, now));
+        return Instant.Min(Instant.Max(majorityRepliedAt, firstRepliesDueAt), Instant.Min(transferEndsBy, now));
     }
 }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -7,31 +9,31 @@ namespace Gossip.Agreement;
 internal sealed class SlowCoordinator(AgreementContext context)
 {
     /// <summary>The wait for the other votes from which a round is slow. It begins with the coordinator's own vote, so slow disks do not count.</summary>
-    private static readonly long SlowRound = TimeSpan.FromMilliseconds(75).Ticks;
+    private static readonly TimeSpan SlowRound = TimeSpan.FromMilliseconds(75);
 
     /// <summary>The longest round trip that counts as quick.</summary>
-    private static readonly long QuickReply = TimeSpan.FromMilliseconds(30).Ticks;
+    private static readonly TimeSpan QuickReply = TimeSpan.FromMilliseconds(30);
 
     /// <summary>The time lost in slow rounds at which they are reported. One round adds at most half, so a lost packet is no reason.</summary>
-    private static readonly long LostTimeLimit = TimeSpan.FromSeconds(0.9).Ticks;
+    private static readonly TimeSpan LostTimeLimit = TimeSpan.FromSeconds(0.9);
 
     /// <summary>How long a coordinator stays after a takeover. If all links are equally narrow, each takeover only wastes a round.</summary>
-    private static readonly long MinTerm = TimeSpan.FromSeconds(30).Ticks;
+    private static readonly TimeSpan MinTerm = TimeSpan.FromSeconds(30);
 
-    private static readonly long ComparisonInterval = TimeSpan.FromSeconds(1).Ticks;
+    private static readonly TimeSpan ComparisonInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The <see cref="HeartbeatReply.PromisedRound"/> of each voter that has answered the comparison quickly.</summary>
     private readonly Dictionary<NodeId, ulong> _quickVoters = [];
-    private (Ballot Ballot, long At)? _ownVote;
-    private (NodeId Coordinator, long At)? _comparison;
-    private long _lostTime;
+    private (Ballot Ballot, Instant At)? _ownVote;
+    private (NodeId Coordinator, Instant At)? _comparison;
+    private TimeSpan _lostTime;
 
     /// <summary>Whether this node is a coordinator that should be compared with the other voters.</summary>
-    public bool HasSlowRounds(long now) =>
+    public bool HasSlowRounds(Instant now) =>
         _lostTime >= LostTimeLimit && context.Proposer is { IsLeading: true, IsReconfiguring: false } && context.Proposer.LeaderSeenAt + MinTerm <= now;
 
     /// <summary>Handles a vote that the proposer has counted.</summary>
-    public void OnVote(long now, AcceptorReply reply)
+    public void OnVote(Instant now, AcceptorReply reply)
     {
         if (reply is Accepted vote && vote.From == context.Setup.Acceptor)
         {
@@ -41,13 +43,13 @@ internal sealed class SlowCoordinator(AgreementContext context)
         if (_ownVote is { } own && own.Ballot == context.Proposer.ChosenBallot)
         {
             var wait = now - own.At;
-            var change = wait >= SlowRound ? Math.Min(wait, LostTimeLimit / 2) : -SlowRound;
-            _lostTime = Math.Clamp(_lostTime + change, 0, 2 * LostTimeLimit);
+            var change = wait >= SlowRound ? TimeSpan.Min(wait, LostTimeLimit / 2) : -SlowRound;
+            _lostTime = TimeSpan.Clamp(_lostTime + change, TimeSpan.Zero, 2 * LostTimeLimit);
             _ownVote = null;
         }
     }
 
-    public void OnHeartbeatReply(long now, NodeId from, HeartbeatReply reply)
+    public void OnHeartbeatReply(Instant now, NodeId from, HeartbeatReply reply)
     {
         if (context.Configuration is not { } voters)
         {
@@ -64,7 +66,7 @@ internal sealed class SlowCoordinator(AgreementContext context)
         }
     }
 
-    private void OnQuickVoter(long now, NodeId voter, ulong promisedRound, Configuration voters)
+    private void OnQuickVoter(Instant now, NodeId voter, ulong promisedRound, Configuration voters)
     {
         if (_quickVoters.TryAdd(voter, promisedRound) && _quickVoters.Count == voters.Majority)
         {
@@ -82,23 +84,23 @@ internal sealed class SlowCoordinator(AgreementContext context)
         return _quickVoters.Where(voter => voter.Value == latestRound).Min(static voter => voter.Key);
     }
 
-    private void Compare(long now, NodeId coordinator, Configuration voters)
+    private void Compare(Instant now, NodeId coordinator, Configuration voters)
     {
         _comparison = (coordinator, now);
         _quickVoters.Clear();
         foreach (var voter in voters.Acceptors.Where(voter => voter.Node != coordinator && context.AnswersHeartbeats(voter.Node)))
         {
-            context.Outbox.Requests.Add((voter.Node, new Heartbeat { Tag = (ulong)now }));
+            context.Outbox.Requests.Add((voter.Node, new Heartbeat { Tag = (ulong)now.Ticks }));
         }
     }
 
-    private bool IsQuick(long now, NodeId from, HeartbeatReply reply)
+    private bool IsQuick(Instant now, NodeId from, HeartbeatReply reply)
     {
         if (_comparison is not { } comparison || from == comparison.Coordinator)
         {
             return false;
         }
 
-        return !reply.HasOvertaken && reply.Tag == (ulong)comparison.At && now - comparison.At <= QuickReply;
+        return !reply.HasOvertaken && reply.Tag == (ulong)comparison.At.Ticks && now - comparison.At <= QuickReply;
     }
 }

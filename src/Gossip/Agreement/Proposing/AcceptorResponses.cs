@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -12,9 +14,9 @@ internal sealed class AcceptorResponses
     /// </summary>
     private const int SilenceExpiryFactor = 3;
 
-    private readonly Dictionary<AcceptorId, (long Since, long Last)> _unanswered = [];
+    private readonly Dictionary<AcceptorId, (Instant Since, Instant Last)> _unanswered = [];
 
-    public void OnRequest(AcceptorId acceptor, long now) =>
+    public void OnRequest(AcceptorId acceptor, Instant now) =>
         _unanswered[acceptor] = (_unanswered.TryGetValue(acceptor, out var before) ? before.Since : now, now);
 
     public void OnReply(AcceptorId acceptor) => _unanswered.Remove(acceptor);
@@ -36,14 +38,14 @@ internal sealed class AcceptorResponses
     }
 
     /// <summary>Whether the acceptor has not answered for the given time.</summary>
-    public bool IsSilent(AcceptorId acceptor, long now, TimeSpan timeout)
+    public bool IsSilent(AcceptorId acceptor, Instant now, TimeSpan timeout)
     {
-        if (!_unanswered.TryGetValue(acceptor, out var unanswered) || now - unanswered.Since < timeout.Ticks)
+        if (!_unanswered.TryGetValue(acceptor, out var unanswered) || now - unanswered.Since < timeout)
         {
             return false;
         }
 
-        if (now - unanswered.Last < SilenceExpiryFactor * timeout.Ticks)
+        if (now - unanswered.Last < SilenceExpiryFactor * timeout)
         {
             return true;
         }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -22,7 +24,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
 
     public int Count => _waiting.Count + _round.Count;
 
-    public long NextDeadline { get; private set; } = long.MaxValue;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public bool IsFull(bool isUrgent) => Count >= (isUrgent ? 2 * MaxWaiting : MaxWaiting);
 
@@ -37,11 +39,11 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
             _waiting.AddLast(submission);
         }
 
-        NextDeadline = Math.Min(NextDeadline, submission.Deadline);
+        NextDeadline = Instant.Min(NextDeadline, submission.Deadline);
     }
 
     /// <summary>Applies the changes of the next round in order. <paramref name="serial"/> is the serial of the value that the round proposes.</summary>
-    public void Evaluate(long now, Evaluation evaluation, SessionExpiry sessions, long serial)
+    public void Evaluate(Instant now, Evaluation evaluation, SessionExpiry sessions, long serial)
     {
         var bytes = 0;
         while (_waiting.First?.Value is { } submission && _round.Count < MaxRoundChanges)
@@ -107,14 +109,14 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
         _waiting.Clear();
     }
 
-    public void Expire(long now)
+    public void Expire(Instant now)
     {
         if (now < NextDeadline)
         {
             return;
         }
 
-        NextDeadline = long.MaxValue;
+        NextDeadline = Instant.Never;
         for (var i = _waiting.Count; i > 0; i--)
         {
             var submission = _waiting.First!.Value;
@@ -122,7 +124,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
             if (submission.Deadline > now)
             {
                 _waiting.AddLast(submission);
-                NextDeadline = Math.Min(NextDeadline, submission.Deadline);
+                NextDeadline = Instant.Min(NextDeadline, submission.Deadline);
             }
             else
             {
@@ -138,7 +140,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
             }
             else
             {
-                NextDeadline = Math.Min(NextDeadline, submission.Deadline);
+                NextDeadline = Instant.Min(NextDeadline, submission.Deadline);
             }
         }
 

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Passes clients' changes to this node's proposer, and creates the answers. Pure (no I/O or clocks).</summary>
@@ -35,7 +37,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
     /// Submits a change to the proposer and returns null. Returns a refusal instead if the pending changes are too large, or the change is for a different
     /// register.
     /// </summary>
-    public ProposalAnswer? Submit(long now, Proposal proposal)
+    public ProposalAnswer? Submit(Instant now, Proposal proposal)
     {
         if (_bytes + proposal.Size > MaxBytes && !proposer.IsUrgent(proposal.Change))
         {
@@ -50,12 +52,12 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         }
 
         // Cap the deadline, so that a pending change does not outlast its session's results.
-        var maxTicks = timing.SessionRetention.Ticks / 2;
+        var maxRemaining = timing.SessionRetention.DividedBy(2);
         var ticket = ++_lastTicket;
         _pending.Add(ticket, proposal);
         _bytes += proposal.Size;
         AddSequence(proposal.Change.Id);
-        proposer.Submit(now, ticket, proposal.Change, now + Math.Min(proposal.Remaining.Ticks, maxTicks), proposal.TakeOver, proposal.After);
+        proposer.Submit(now, ticket, proposal.Change, now + TimeSpan.Min(proposal.Remaining, maxRemaining), proposal.TakeOver, proposal.After);
         return null;
     }
 
@@ -63,7 +65,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
     /// Creates the answer to a finished change. Call this before the next call to the proposer. Otherwise the proposer's history may have moved on, and the
     /// answer may need the whole value instead of a few batches.
     /// </summary>
-    public ProposalAnswer CreateAnswer(ProposalOutcome outcome, long now = 0)
+    public ProposalAnswer CreateAnswer(ProposalOutcome outcome, Instant now = default)
     {
         if (!_pending.Remove(outcome.Ticket, out var proposal))
         {
@@ -112,7 +114,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         }
     }
 
-    private Findings? Answer(long now, Questions? questions, RegisterValue value)
+    private Findings? Answer(Instant now, Questions? questions, RegisterValue value)
     {
         if (questions is null || answerer is null)
         {

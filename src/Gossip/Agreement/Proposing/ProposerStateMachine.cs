@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -112,7 +114,7 @@ internal sealed class ProposerStateMachine(
                 voterChange.StageFirstVoters();
                 break;
             default:
-                state.ResendAt = long.MaxValue;
+                state.ResendAt = Instant.Never;
                 break;
         }
     }
@@ -268,7 +270,7 @@ internal sealed class ProposerStateMachine(
         }
 
         // A bid that has waited out an outage knows nothing about the rival's links of today.
-        var isRecentBid = state.Phase == ProposerPhase.Preparing && state.Now - state.PhaseBeganAt < RecentBid.Ticks;
+        var isRecentBid = state.Phase == ProposerPhase.Preparing && state.Now - state.PhaseBeganAt < RecentBid;
         if (isRecentBid && _unreachable.Contains(rivals.Rival.Id))
         {
             BeginPrepare();

@@ -14,20 +14,20 @@ internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRan
     public NodeInstance Leader { get; private set; }
 
     /// <summary>The time at which this node last learned of a round of another proposer.</summary>
-    public long LeaderSeenAt { get; private set; } = long.MinValue;
+    public Instant LeaderSeenAt { get; private set; } = Instant.LongAgo;
 
     /// <summary>The proposer whose ballot last outbid this one.</summary>
     public NodeInstance Rival { get; private set; }
 
     /// <summary>The earliest time at which to request promises again.</summary>
-    public long NotBefore { get; private set; }
+    public Instant NotBefore { get; private set; }
 
     /// <summary>Takes a ballot above all known promises.</summary>
     public Ballot TakeBallot() => new(++_highestRound, self);
 
-    public bool IsOtherActive(long now) => Leader != self && LeaderSeenAt + timing.LeaderTimeout.Ticks > now;
+    public bool IsOtherActive(Instant now) => Leader != self && LeaderSeenAt + timing.LeaderTimeout > now;
 
-    public void OnPromiseSeen(long now, Ballot promised)
+    public void OnPromiseSeen(Instant now, Ballot promised)
     {
         if (promised.Round > _highestRound)
         {
@@ -57,11 +57,11 @@ internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRan
     public void OnChosen() => _backoff = timing.BackoffMin;
 
     /// <summary>Accepts the rival as the coordinator, and backs off for a random time.</summary>
-    public void Yield(long now)
+    public void Yield(Instant now)
     {
         Leader = Rival;
         LeaderSeenAt = now;
-        NotBefore = now + random.NextTicks(_backoff.Ticks) + 1;
+        NotBefore = now + random.NextDuration(_backoff) + TimeSpan.FromTicks(1);
         _backoff = TimeSpan.FromTicks(Math.Min(_backoff.Ticks * 2, timing.BackoffMax.Ticks));
     }
 }

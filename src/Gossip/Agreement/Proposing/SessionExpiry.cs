@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -12,24 +13,24 @@ internal sealed class SessionExpiry(TimeSpan retention)
     /// <summary>The number of checks within the retention time.</summary>
     private const int ChecksPerRetention = 8;
 
-    private readonly Dictionary<NodeInstance, (long At, long Serial)> _idleSince = [];
-    private long _nextCheck;
+    private readonly Dictionary<NodeInstance, (Instant At, long Serial)> _idleSince = [];
+    private Instant _nextCheck;
 
     /// <summary>Restarts the idle time of all sessions. Called when this node becomes the coordinator.</summary>
-    public void Begin(long now)
+    public void Begin(Instant now)
     {
         _idleSince.Clear();
-        _nextCheck = now + (retention.Ticks / ChecksPerRetention);
+        _nextCheck = now + retention.DividedBy(ChecksPerRetention);
     }
 
     /// <summary>Records that the value with this serial stores a new result of the session.</summary>
-    public void MarkUsed(NodeInstance session, long now, long serial) => _idleSince[session] = (now, serial);
+    public void MarkUsed(NodeInstance session, Instant now, long serial) => _idleSince[session] = (now, serial);
 
     /// <summary>Gets the sessions of the value that can be removed.</summary>
     /// <param name="value">The value at the start of the round.</param>
     /// <param name="now">The time.</param>
     /// <param name="forgotten">A serial by which all results of these sessions had been stored; 0 if there are no such sessions.</param>
-    public ImmutableArray<NodeInstance> CollectExpired(RegisterValue value, long now, out long forgotten)
+    public ImmutableArray<NodeInstance> CollectExpired(RegisterValue value, Instant now, out long forgotten)
     {
         forgotten = 0;
         if (now < _nextCheck)
@@ -37,7 +38,7 @@ internal sealed class SessionExpiry(TimeSpan retention)
             return [];
         }
 
-        _nextCheck = now + (retention.Ticks / ChecksPerRetention);
+        _nextCheck = now + retention.DividedBy(ChecksPerRetention);
         var expired = ImmutableArray.CreateBuilder<NodeInstance>();
         foreach (var (session, _) in value.Sessions.All)
         {
@@ -45,7 +46,7 @@ internal sealed class SessionExpiry(TimeSpan retention)
             {
                 _idleSince[session] = (now, value.Serial);
             }
-            else if (now - since.At >= retention.Ticks)
+            else if (now - since.At >= retention)
             {
                 expired.Add(session);
                 forgotten = Math.Max(forgotten, since.Serial);

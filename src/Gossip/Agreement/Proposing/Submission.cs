@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>A change that is queued at a proposer.</summary>
@@ -5,7 +7,7 @@ namespace Gossip.Agreement;
 /// <param name="Change">The change.</param>
 /// <param name="Deadline">The time at which the client stops waiting.</param>
 /// <param name="After">See <see cref="Proposal.After"/>.</param>
-internal sealed record Submission(long Ticket, Change Change, long Deadline, long? After)
+internal sealed record Submission(long Ticket, Change Change, Instant Deadline, long? After)
 {
     /// <summary>The outcome to report once a majority has accepted the change's round.</summary>
     public Verdict Verdict { get; set; }

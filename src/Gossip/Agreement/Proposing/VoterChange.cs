@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -26,11 +27,11 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     /// <summary>The tag of the requests that stage the value.</summary>
     public ulong StageTag { get; private set; }
 
-    public long StageDeadline { get; private set; } = long.MaxValue;
+    public Instant StageDeadline { get; private set; } = Instant.Never;
 
-    public long StageResendAt { get; private set; } = long.MaxValue;
+    public Instant StageResendAt { get; private set; } = Instant.Never;
 
-    public long NextDeadline => Math.Min(StageDeadline, StageResendAt);
+    public Instant NextDeadline => Instant.Min(StageDeadline, StageResendAt);
 
     /// <summary>
     /// Whether the epoch can be sealed: all new acceptors have the value, and a majority of the next voters is present. When the register is being created,
@@ -47,7 +48,7 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     {
         NextVoters = voters;
         StageTag = state.TakeTag();
-        StageDeadline = state.Now + timing.StageTimeout.Ticks;
+        StageDeadline = state.Now + timing.StageTimeout;
         _staged.Clear();
     }
 
@@ -80,7 +81,7 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     {
         if (Unstaged.Contains(voter))
         {
-            StageDeadline = Math.Max(StageDeadline, state.Now + timing.StageTimeout.Ticks);
+            StageDeadline = Instant.Max(StageDeadline, state.Now + timing.StageTimeout);
         }
     }
 
@@ -102,7 +103,7 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     /// <param name="mayStage">Whether the proposer is the coordinator, and has not begun to seal the epoch. Otherwise this attempt is skipped.</param>
     public void Stage(bool mayStage)
     {
-        StageResendAt = state.Now + timing.StageResendInterval.Ticks;
+        StageResendAt = state.Now + timing.StageResendInterval;
         if (!mayStage || state.Chosen is not var (value, ballot))
         {
             return;
@@ -152,8 +153,8 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
 
     private void EndStaging()
     {
-        StageDeadline = long.MaxValue;
-        StageResendAt = long.MaxValue;
+        StageDeadline = Instant.Never;
+        StageResendAt = Instant.Never;
     }
 }
 

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -10,7 +12,7 @@ namespace Gossip.Agreement;
 internal interface IRegisterMaintenance
 {
     /// <summary>The time at which <see cref="OnTick"/> is next due, while this node is the coordinator.</summary>
-    long NextDeadline { get; }
+    Instant NextDeadline { get; }
 
     /// <summary>
     /// Called when this node becomes the coordinator. At that point a majority has promised this node's ballot, so a new round with an earlier coordinator's
@@ -18,7 +20,7 @@ internal interface IRegisterMaintenance
     /// </summary>
     /// <param name="now">The time.</param>
     /// <param name="note">The note of the latest round, or null if it is not known.</param>
-    void OnBecameCoordinator(long now, RoundNote? note);
+    void OnBecameCoordinator(Instant now, RoundNote? note);
 
     /// <summary>Called when another coordinator has replaced this one, so that no large state stays in memory.</summary>
     void OnReplaced()
@@ -26,16 +28,16 @@ internal interface IRegisterMaintenance
     }
 
     /// <summary>Creates the body of the <see cref="RoundNote"/> for the round that is starting, or returns an empty buffer.</summary>
-    ReadOnlyMemory<byte> CreateNote(long now);
+    ReadOnlyMemory<byte> CreateNote(Instant now);
 
     /// <summary>Does the work that is due at the given time.</summary>
-    void OnTick(long now);
+    void OnTick(Instant now);
 
     /// <summary>Whether a change overtakes the waiting ones, and is admitted when the queue is full. Only small changes may be urgent.</summary>
     bool IsUrgent(Change change);
 
     /// <summary>Called when a client's change arrives, before the change is evaluated.</summary>
-    void OnChangeReceived(long now, Change change);
+    void OnChangeReceived(Instant now, Change change);
 
     /// <summary>Gets the form in which a client's change is applied to a state and enters the batch. Acceptors replay that form.</summary>
     ReadOnlyMemory<byte> Amend(ReadOnlyMemory<byte> change, IRegisterState state) => change;
@@ -44,10 +46,10 @@ internal interface IRegisterMaintenance
     /// Gets a change to apply first in the round that is about to start, or an empty buffer if none is due. The change is decided in that round or not at
     /// all, so another coordinator never applies it again.
     /// </summary>
-    ReadOnlyMemory<byte> GetDueChange(long now, IRegisterState state);
+    ReadOnlyMemory<byte> GetDueChange(Instant now, IRegisterState state);
 
     /// <summary>Called when a majority has accepted a round that this node proposed.</summary>
-    void OnChosen(long now, IRegisterState state);
+    void OnChosen(Instant now, IRegisterState state);
 
     /// <summary>
     /// Gets how long a voter may go without seeing a round before it must check that there is still a coordinator. Returns null if the state needs no

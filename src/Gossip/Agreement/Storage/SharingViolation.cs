@@ -24,7 +24,7 @@ internal static class SharingViolation
     /// <summary>Retries an operation for up to three seconds while another process uses the file.</summary>
     public static async Task<T> RetryAsync<T>(Func<T> open, TimeProvider time, CancellationToken cancellationToken, bool? isWindows = null)
     {
-        var startedAt = time.GetTicks();
+        var startedAt = time.GetInstant();
         while (true)
         {
             try

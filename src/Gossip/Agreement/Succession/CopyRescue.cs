@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -9,7 +11,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
     /// <summary>The most members to ask: those that keep a copy, and as many that a rollout may have added beside them.</summary>
     private const int MaxPartners = 2 * VoterPolicy.LargeCluster;
 
-    private long _nextSearch;
+    private Instant _nextSearch;
     private bool _isHandedOver;
 
     public RegisterCopySearch? Search { get; private set; }
@@ -24,7 +26,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
 
     private bool MustFetch => context is { IsQuorate: false, NeedsSpareCopies: true, KeepsCopy: true };
 
-    public void Check(long now, bool isStopping)
+    public void Check(Instant now, bool isStopping)
     {
         if (!isStopping)
         {
@@ -42,7 +44,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
         {
             Search = localCopy.BeginSearch(now);
             Search.SkipsSilent = true;
-            _nextSearch = now + context.Setup.SuccessionTiming.RetryInterval.Ticks;
+            _nextSearch = now + context.Setup.SuccessionTiming.RetryInterval;
         }
 
         var partners = context.Peers.Values
@@ -72,7 +74,7 @@ internal sealed class CopyRescue(AgreementContext context, LocalCopy localCopy)
         }
     }
 
-    private bool IsOutdated(long now, RegisterCopySearch search) =>
+    private bool IsOutdated(Instant now, RegisterCopySearch search) =>
         search.Incarnation != context.HistoryId.Incarnation || (now >= _nextSearch && !search.ExpectsAnswer(now));
 
     /// <summary>Whether a member exchanges copies with this node. It must use the same register, or be about to: it has none, or an older one.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -11,7 +12,7 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
 
     public RegisterCopySearch? Search { get; private set; }
 
-    public void Begin(long now, long ticket)
+    public void Begin(Instant now, long ticket)
     {
         if (Search is not null || context.HistoryId.IsNone)
         {
@@ -25,7 +26,7 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
         context.NextCheck = now;
     }
 
-    public void Check(long now)
+    public void Check(Instant now)
     {
         Search?.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: false);
         if (Search is not null && !Search.ExpectsAnswer(now))

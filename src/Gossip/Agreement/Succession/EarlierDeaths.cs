@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -14,14 +15,14 @@ internal sealed class EarlierDeaths(AgreementContext context)
     /// <summary>Gossip can report the members of one failure this far apart.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(10);
 
-    private Dictionary<AcceptorId, long> _goneSince = [];
-    private long _quorateAt = long.MinValue;
+    private Dictionary<AcceptorId, Instant> _goneSince = [];
+    private Instant _quorateAt = Instant.LongAgo;
     private bool _isQuorate;
 
     /// <summary>The members that this node itself has seen die or leave. The same array is returned until they change.</summary>
     public ImmutableArray<AcceptorId> Witnessed { get; private set; } = [];
 
-    public void Update(long now)
+    public void Update(Instant now)
     {
         // The majority that the last update saw has lasted until now.
         if (_isQuorate)
@@ -32,7 +33,7 @@ internal sealed class EarlierDeaths(AgreementContext context)
         _isQuorate = context.IsQuorate;
         _goneSince = context.Peers.Values.Where(peer => MayBeLeftOut(peer) && !MayHaveBetterCopy(peer)).Select(AcceptorOf)
             .ToDictionary(acceptor => acceptor, acceptor => _goneSince.GetValueOrDefault(acceptor, now));
-        var earlier = _goneSince.Where(gone => gone.Value + Margin.Ticks <= _quorateAt).Select(static gone => gone.Key).Take(MaxAnnounced).ToList();
+        var earlier = _goneSince.Where(gone => gone.Value + Margin <= _quorateAt).Select(static gone => gone.Key).Take(MaxAnnounced).ToList();
         if (!earlier.SequenceEqual(Witnessed))
         {
             Witnessed = [.. earlier];

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Describes this node's latest copy of a register, from which a successor can start. Pure (no I/O or clocks).</summary>
@@ -5,7 +7,7 @@ internal sealed class LocalCopy(AgreementContext context)
 {
     private RegisterValue? _currentCopy;
     private Position _offered = Position.None;
-    private long _currentCopySince;
+    private Instant _currentCopySince;
     private long _maxHeight;
     private ulong _lastSearchTag;
 
@@ -19,7 +21,7 @@ internal sealed class LocalCopy(AgreementContext context)
     public void OnHeight(long height) => _maxHeight = Math.Max(_maxHeight, height);
 
     /// <summary>Records when this node got its current copy of the register, and the greatest height (version number) of the state that it has seen.</summary>
-    public void Update(long now)
+    public void Update(Instant now)
     {
         OnHeight(context.Client.KnownHeight);
         var held = context.HistoryId.IsNone ? null : GetLatestCopy(context.HistoryId.Incarnation).Value;
@@ -31,7 +33,7 @@ internal sealed class LocalCopy(AgreementContext context)
         }
     }
 
-    public void OnRequest(long now, NodeInstance from, RegisterCopyRequest request, bool isLeaving)
+    public void OnRequest(Instant now, NodeInstance from, RegisterCopyRequest request, bool isLeaving)
     {
         var copy = DescribeCopy(now, request.Register.Id, request.WantsValue) with
         {
@@ -43,14 +45,14 @@ internal sealed class LocalCopy(AgreementContext context)
     }
 
     /// <summary>Starts a search for the latest copy of the node's register, with this node's copy as the first answer.</summary>
-    public RegisterCopySearch BeginSearch(long now) => new(
+    public RegisterCopySearch BeginSearch(Instant now) => new(
         context.HistoryId.Incarnation,
         context.Configuration!,
         ++_lastSearchTag,
         context.Setup.SuccessionTiming,
         DescribeCopy(now, context.HistoryId.Incarnation, withValue: true));
 
-    private RegisterCopy DescribeCopy(long now, Guid incarnation, bool withValue)
+    private RegisterCopy DescribeCopy(Instant now, Guid incarnation, bool withValue)
     {
         var (held, ballot) = GetLatestCopy(incarnation);
         _offered = held?.Position ?? _offered;
@@ -65,7 +67,7 @@ internal sealed class LocalCopy(AgreementContext context)
             ballot,
             held?.Position ?? Position.None,
             Math.Max(_maxHeight, held?.State.Height ?? 0),
-            TimeSpan.FromTicks(Math.Max(now - _currentCopySince, 0)),
+            TimeSpan.Max(now - _currentCopySince, TimeSpan.Zero),
             configuration,
             withValue ? held : null)
         {

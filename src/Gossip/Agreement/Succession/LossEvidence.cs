@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Collects the evidence that the voters of one register are lost, by the node's <see cref="LossProof"/>. Pure (no I/O or clocks).</summary>
@@ -10,7 +12,7 @@ internal sealed class LossEvidence(AgreementContext context)
 
     public EarlierDeaths Earlier { get; } = new(context);
 
-    public QuorumLoss Assess(long now, Configuration voters)
+    public QuorumLoss Assess(Instant now, Configuration voters)
     {
         var incarnation = context.HistoryId.Incarnation;
         var loss = QuorumLoss.Assess(voters, incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.IsDamaged, context.Listing?.FindLost());

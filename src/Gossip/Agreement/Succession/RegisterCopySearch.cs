@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -14,8 +15,8 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     private readonly HashSet<NodeId> _asked = [];
     private readonly Dictionary<NodeId, RegisterCopy> _copies = new() { [own.From.Node] = own };
     private NodeId _source;
-    private long _deadline = long.MaxValue;
-    private long _retryAt;
+    private Instant _deadline = Instant.Never;
+    private Instant _retryAt;
     private bool _skipsObservers;
 
     /// <summary>The incarnation of the register.</summary>
@@ -38,9 +39,9 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         + "Wait for it, or stop that node if it is stuck";
 
     /// <summary>Whether the search has made no progress for <see cref="SuccessionTiming.CopyTimeout"/>.</summary>
-    public bool IsStalled(long now) => now >= _deadline;
+    public bool IsStalled(Instant now) => now >= _deadline;
 
-    public bool ExpectsAnswer(long now) => Awaited is not null && !IsStalled(now);
+    public bool ExpectsAnswer(Instant now) => Awaited is not null && !IsStalled(now);
 
     /// <summary>Handles an answer. Returns false when it does not belong to this search.</summary>
     public bool OnReply(RegisterCopy copy)
@@ -56,7 +57,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     }
 
     /// <summary>Handles a chunk of a large state. While chunks arrive, the search is not stalled.</summary>
-    public void OnProgress(long now) => _deadline = now + timing.CopyTimeout.Ticks;
+    public void OnProgress(Instant now) => _deadline = now + timing.CopyTimeout;
 
     /// <summary>Continues the search, and sends the next requests.</summary>
     /// <param name="now">The time.</param>
@@ -67,13 +68,13 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     /// The latest copy with its value, or an answer without a value if no member has a copy. Null while the search is in progress, and whenever
     /// <paramref name="fetch"/> is false.
     /// </returns>
-    public RegisterCopy? Update(long now, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests, bool fetch)
+    public RegisterCopy? Update(Instant now, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests, bool fetch)
     {
-        _deadline = Math.Min(_deadline, now + timing.CopyTimeout.Ticks);
+        _deadline = Instant.Min(_deadline, now + timing.CopyTimeout);
         var isDue = now >= _retryAt;
         if (isDue)
         {
-            _retryAt = now + timing.RetryInterval.Ticks;
+            _retryAt = now + timing.RetryInterval;
         }
 
         var silent = peers.Where(peer => MustAnswer(peer) && !_copies.ContainsKey(peer.Id)).ToList();
@@ -93,7 +94,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
 
     private bool MaySkip(AgreementPeer peer) => _skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id);
 
-    private RegisterCopy? Fetch(long now, bool isDue, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)
+    private RegisterCopy? Fetch(Instant now, bool isDue, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)
     {
         var copies = Copies;
         var latest = copies[0];
@@ -114,7 +115,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         {
             Ask(_source, latest.From.ReplicaId, wantsValue: true, requests);
         }
-        else if (Awaited is not { IsPresent: true } && now - _deadline >= timing.MissingDelay.Ticks)
+        else if (Awaited is not { IsPresent: true } && now - _deadline >= timing.MissingDelay)
         {
             _copies.Remove(_source); // the member has not returned, so the next best copy is used
             _asked.Remove(_source);

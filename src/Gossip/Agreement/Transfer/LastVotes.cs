@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -14,14 +16,14 @@ internal sealed class LastVotes(TimeSpan retention)
     /// <summary>The states that this node accepted last from other coordinators. The previous coordinator, if it is gone, has one of them.</summary>
     private readonly Queue<Vote> _fromOtherCoordinators = [];
 
-    public bool HasUnconfirmed => _voters.Values.Any(static states => states.Until != long.MaxValue);
+    public bool HasUnconfirmed => _voters.Values.Any(static states => states.Until != Instant.Never);
 
     /// <summary>Handles a value that this node's acceptor has accepted.</summary>
     /// <param name="now">The time.</param>
     /// <param name="ballot">The ballot of the value.</param>
     /// <param name="value">The value.</param>
     /// <param name="isOwn">Whether this node proposed it.</param>
-    public void OnAccepted(long now, Ballot ballot, RegisterValue value, bool isOwn)
+    public void OnAccepted(Instant now, Ballot ballot, RegisterValue value, bool isOwn)
     {
         var vote = new Vote(ballot, value.Position, value.State);
         if (!isOwn)
@@ -44,7 +46,7 @@ internal sealed class LastVotes(TimeSpan retention)
                 _voters[voter] = states;
             }
 
-            states.Until = Math.Min(states.Until, now + retention.Ticks);
+            states.Until = Instant.Min(states.Until, now + retention);
             if (states.Votes.Count < MaxStates)
             {
                 states.Votes.Add(vote);
@@ -61,16 +63,16 @@ internal sealed class LastVotes(TimeSpan retention)
         }
     }
 
-    public void OnVote(long now, Accepted vote)
+    public void OnVote(Instant now, Accepted vote)
     {
         if (_voters.TryGetValue(vote.From, out var states))
         {
-            states.Until = states.Votes.Exists(later => later.Ballot > vote.Ballot) ? now + retention.Ticks : long.MaxValue;
+            states.Until = states.Votes.Exists(later => later.Ballot > vote.Ballot) ? now + retention : Instant.Never;
             states.Votes.RemoveAll(earlier => earlier.Ballot < vote.Ballot);
         }
     }
 
-    public void Expire(long now)
+    public void Expire(Instant now)
     {
         foreach (var (voter, _) in _voters.Where(states => states.Value.Until <= now))
         {
@@ -86,6 +88,6 @@ internal sealed class LastVotes(TimeSpan retention)
     private sealed record VoterStates(List<Vote> Votes)
     {
         /// <summary>The time at which the states are dropped. There is none while the voter has confirmed them all.</summary>
-        public long Until { get; set; } = long.MaxValue;
+        public Instant Until { get; set; } = Instant.Never;
     }
 }

@@ -1,9 +1,11 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>A few large states by their positions, each for a limited time. They share most of their memory with each other. Pure (no I/O or clocks).</summary>
 internal sealed class RecentStates(int capacity)
 {
-    private readonly List<(Position Position, IRegisterState State, long Until)> _states = [];
+    private readonly List<(Position Position, IRegisterState State, Instant Until)> _states = [];
 
     public bool IsEmpty => _states.Count == 0;
 
@@ -11,7 +13,7 @@ internal sealed class RecentStates(int capacity)
     public IEnumerable<(Position Position, IRegisterState State)> All =>
         Enumerable.Reverse(_states).Select(static recent => (recent.Position, recent.State));
 
-    public void Add(Position position, IRegisterState state, long until)
+    public void Add(Position position, IRegisterState state, Instant until)
     {
         var index = _states.FindIndex(recent => recent.Position == position);
         if (index >= 0)
@@ -28,5 +30,5 @@ internal sealed class RecentStates(int capacity)
 
     public IRegisterState? Find(Position position) => _states.Find(recent => recent.Position == position).State;
 
-    public void Expire(long now) => _states.RemoveAll(recent => recent.Until <= now);
+    public void Expire(Instant now) => _states.RemoveAll(recent => recent.Until <= now);
 }

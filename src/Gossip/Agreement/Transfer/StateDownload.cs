@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -11,7 +12,7 @@ namespace Gossip.Agreement;
 /// <param name="empty">The empty state.</param>
 /// <param name="startedAt">The time.</param>
 internal sealed class StateDownload(
-    NodeId sender, ulong tag, Position target, ImmutableArray<(Position Position, IRegisterState State)> bases, IRegisterState empty, long startedAt)
+    NodeId sender, ulong tag, Position target, ImmutableArray<(Position Position, IRegisterState State)> bases, IRegisterState empty, Instant startedAt)
 {
     /// <summary>Several times the largest state. It bounds what a faulty sender can make this node hold.</summary>
     private const long MaxBytes = 256 * 1024 * 1024;
@@ -27,10 +28,10 @@ internal sealed class StateDownload(
     /// <summary>The position of the state that arrives. The sender may have put a later one in place of <see cref="Requested"/>.</summary>
     public Position Target { get; private set; } = target;
 
-    public long StartedAt { get; } = startedAt;
+    public Instant StartedAt { get; } = startedAt;
 
     /// <summary>The time of the last chunk.</summary>
-    public long ProgressAt { get; private set; } = startedAt;
+    public Instant ProgressAt { get; private set; } = startedAt;
 
     /// <summary>Whether the sender knew none of this node's states, and so sends the whole state and not a difference.</summary>
     public bool IsWhole { get; private set; }
@@ -46,7 +47,7 @@ internal sealed class StateDownload(
     public bool Awaits(StateChunk chunk) => chunk.Tag == tag && (chunk.Index == _index || chunk.Target == Position.None);
 
     /// <summary>Adds the next chunk. Returns false if the transfer has failed.</summary>
-    public bool TryAdd(long now, StateChunk chunk)
+    public bool TryAdd(Instant now, StateChunk chunk)
     {
         if (_index == 0)
         {

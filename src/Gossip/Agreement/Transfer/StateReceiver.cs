@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -14,9 +15,9 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     private readonly List<Deferred> _waiting = [];
     private StateDownload? _download;
     private ulong _lastTag;
-    private long _resendTicks;
+    private TimeSpan _resendInterval;
 
-    public long NextDeadline { get; private set; } = long.MaxValue;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public bool IsFetching => _download is not null;
 
@@ -24,7 +25,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     public RecentStates Fetched { get; } = new(1);
 
     /// <summary>Holds a message back. It replaces the sender's earlier messages of the same type, except those whose states may be arriving.</summary>
-    public void Hold(long now, NodeInstance from, object message, Position position)
+    public void Hold(Instant now, NodeInstance from, object message, Position position)
     {
         // Until its first chunk, the sender may still choose the state of any of its latest messages.
         var isTargetUndecided = _download is { Bytes: 0 } && _download.Sender == from.Id && _waiting.Count < MaxWaiting / 2;
@@ -39,14 +40,14 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     }
 
     /// <summary>Handles a chunk. Returns the messages that waited for the state that it completes, if any. Returns null if the chunk is of no use.</summary>
-    public List<(NodeInstance From, object Message)>? OnChunk(long now, NodeId from, StateChunk chunk)
+    public List<(NodeInstance From, object Message)>? OnChunk(Instant now, NodeId from, StateChunk chunk)
     {
         if (_download is not { } download || download.Sender != from || !download.Awaits(chunk))
         {
             return null;
         }
 
-        _resendTicks = Math.Clamp(SlowChunkFactor * (now - download.ProgressAt), _timing.ResendInterval.Ticks, _timing.StallTimeout.Ticks);
+        _resendInterval = TimeSpan.Clamp(SlowChunkFactor * (now - download.ProgressAt), _timing.ResendInterval, _timing.StallTimeout);
         NextDeadline = now;
         if (!download.TryAdd(now, chunk))
         {
@@ -58,11 +59,11 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     }
 
     /// <summary>Begins the next transfer, and sends the request that is due.</summary>
-    public void Update(long now)
+    public void Update(Instant now)
     {
         if (_download is null && _waiting.Count == 0)
         {
-            NextDeadline = long.MaxValue;
+            NextDeadline = Instant.Never;
         }
         else
         {
@@ -70,7 +71,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
         }
     }
 
-    private void Continue(long now)
+    private void Continue(Instant now)
     {
         if (_download is not null && HasStalled(now, _download))
         {
@@ -80,7 +81,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
         if (_download is null)
         {
             // Only replies expire: this node asks again if it still needs one. A request from another node may not be repeated.
-            _waiting.RemoveAll(held => held.Message is not AcceptorRequest && now - held.Since >= _timing.StallTimeout.Ticks);
+            _waiting.RemoveAll(held => held.Message is not AcceptorRequest && now - held.Since >= _timing.StallTimeout);
         }
 
         if (_download is null && _waiting.Count > 0)
@@ -88,40 +89,40 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
             var (from, _, position, _) = _waiting[^1];
             _download = new StateDownload(from.Id, ++_lastTag, position, [.. getOwnStates().Take(FetchChunk.MaxBases)], context.Setup.Format.Empty, now);
             NextDeadline = now;
-            _resendTicks = _timing.ResendInterval.Ticks;
+            _resendInterval = _timing.ResendInterval;
         }
 
         if (_download is null)
         {
-            NextDeadline = long.MaxValue;
+            NextDeadline = Instant.Never;
         }
         else if (now >= NextDeadline)
         {
             context.Outbox.Requests.Add((_download.Sender, _download.CreateRequest()));
-            NextDeadline = now + _resendTicks;
-            _resendTicks = Math.Min(_resendTicks * 2, _timing.StallTimeout.Ticks);
+            NextDeadline = now + _resendInterval;
+            _resendInterval = TimeSpan.Min(_resendInterval * 2, _timing.StallTimeout);
         }
     }
 
-    private bool HasStalled(long now, StateDownload download)
+    private bool HasStalled(Instant now, StateDownload download)
     {
         var blocksOtherSender = _waiting.Exists(held => held.From.Id != download.Sender);
         var timeout = blocksOtherSender ? _timing.StallTimeout : _timing.Retention;
-        return now - download.ProgressAt >= timeout.Ticks;
+        return now - download.ProgressAt >= timeout;
     }
 
-    private List<(NodeInstance From, object Message)> Complete(long now, StateDownload download, IRegisterState state)
+    private List<(NodeInstance From, object Message)> Complete(Instant now, StateDownload download, IRegisterState state)
     {
         if (download.IsWhole)
         {
             var sender = context.Peers.GetValueOrDefault(download.Sender)?.ToString() ?? $"{download.Sender}";
-            var time = TimeSpan.FromTicks(now - download.StartedAt);
+            var time = now - download.StartedAt;
             var text = string.Create(CultureInfo.InvariantCulture, $"{download.Bytes} bytes from {sender} in {time.TotalSeconds:0.0} s");
             context.Report(AgreementEventKind.Transferred, text);
         }
 
         _download = null;
-        Fetched.Add(download.Target, state, now + _timing.Retention.Ticks);
+        Fetched.Add(download.Target, state, now + _timing.Retention);
         var ready = _waiting.FindAll(held => held.Position == download.Target);
         _waiting.RemoveAll(held => held.Position == download.Target || held.Position == download.Requested || ready.Exists(later => later.Supersedes(held)));
         return ready.ConvertAll(held => (held.From, WholeValue.WithState(held.Message, state)));
@@ -135,7 +136,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     }
 
     /// <summary>A message that waits for the state at a position.</summary>
-    private readonly record struct Deferred(NodeInstance From, object Message, Position Position, long Since)
+    private readonly record struct Deferred(NodeInstance From, object Message, Position Position, Instant Since)
     {
         public bool Supersedes(Deferred other) => From == other.From && Since > other.Since && Message.GetType() == other.Message.GetType();
     }

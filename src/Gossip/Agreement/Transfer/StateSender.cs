@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Keeps the large states that messages to one node have named, and sends that node the chunks that it asks for. Pure (no I/O or clocks).</summary>
@@ -19,11 +21,11 @@ internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
     private StateChunk _chunk = Refusal;
 
     /// <summary>The time at which the owner drops this sender, with all its states.</summary>
-    public long Until { get; private set; }
+    public Instant Until { get; private set; }
 
-    public void Offer(long now, RegisterValue value)
+    public void Offer(Instant now, RegisterValue value)
     {
-        Until = now + timing.Retention.Ticks;
+        Until = now + timing.Retention;
         _offers.Add(value.Position, value.State, Until);
     }
 
@@ -34,9 +36,9 @@ internal sealed class StateSender(TransferTiming timing, IRegisterState empty)
     /// <param name="receiver">The node that asks.</param>
     /// <param name="request">The request.</param>
     /// <param name="findOwn">Finds a state that this node has for other reasons.</param>
-    public StateChunk? OnFetch(long now, NodeInstance receiver, FetchChunk request, Func<Position, IRegisterState?> findOwn)
+    public StateChunk? OnFetch(Instant now, NodeInstance receiver, FetchChunk request, Func<Position, IRegisterState?> findOwn)
     {
-        Until = now + timing.Retention.Ticks;
+        Until = now + timing.Retention;
         if ((receiver, request.Tag) == _transfer)
         {
             if (request.Index == _chunk.Index)

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -22,8 +24,8 @@ internal sealed class StateTransfer
     private readonly StateReceiver _receiver;
     private readonly LastVotes _votes;
     private RegisterValue? _accepted;
-    private (RegisterValue? Value, long Until) _staged;
-    private long _cleanUpAt = long.MaxValue;
+    private (RegisterValue? Value, Instant Until) _staged;
+    private Instant _cleanUpAt = Instant.Never;
 
     public StateTransfer(AgreementContext context)
     {
@@ -33,13 +35,13 @@ internal sealed class StateTransfer
         _votes = new LastVotes(_timing.VoterRetention);
     }
 
-    public long NextDeadline => Math.Min(_receiver.NextDeadline, _cleanUpAt);
+    public Instant NextDeadline => Instant.Min(_receiver.NextDeadline, _cleanUpAt);
 
     /// <summary>Whether this node is fetching a state, and so cannot vote on the latest one yet.</summary>
     public bool IsFetching => _receiver.IsFetching;
 
     /// <summary>Gets a received message with its large state in place of the placeholder, or null if that state must be fetched first.</summary>
-    public T? Admit<T>(long now, NodeInstance from, T message)
+    public T? Admit<T>(Instant now, NodeInstance from, T message)
         where T : class
     {
         if (message is Accepted vote)
@@ -67,7 +69,7 @@ internal sealed class StateTransfer
     }
 
     /// <summary>Sends a chunk. Returns false if the request was not the next one of a transfer.</summary>
-    public bool OnFetch(long now, NodeInstance from, FetchChunk request)
+    public bool OnFetch(Instant now, NodeInstance from, FetchChunk request)
     {
         var sender = _senders.GetValueOrDefault(from.Id) ?? new StateSender(_timing, _context.Setup.Format.Empty);
         if (sender.OnFetch(now, from, request, position => Find(position) ?? _votes.Find(position)) is not { } chunk)
@@ -80,14 +82,14 @@ internal sealed class StateTransfer
     }
 
     /// <inheritdoc cref="StateReceiver.OnChunk"/>
-    public List<(NodeInstance From, object Message)>? OnChunk(long now, NodeId from, StateChunk chunk) => _receiver.OnChunk(now, from, chunk);
+    public List<(NodeInstance From, object Message)>? OnChunk(Instant now, NodeId from, StateChunk chunk) => _receiver.OnChunk(now, from, chunk);
 
     /// <summary>Takes the large states out of the outbox, and continues the transfers. Call it at the end of each call to the engine.</summary>
-    public void Update(long now)
+    public void Update(Instant now)
     {
         if (_context.Acceptor.Value is { State.IsLarge: true } value && !ReferenceEquals(value, _accepted))
         {
-            _recent.Add(value.Position, value.State, now + _timing.Retention.Ticks);
+            _recent.Add(value.Position, value.State, now + _timing.Retention);
             _votes.OnAccepted(now, _context.Acceptor.AcceptedBallot, value, _context.Acceptor.AcceptedBallot.Proposer == _context.Setup.Self);
             _context.Proposer.ForgetBefore(value);
         }
@@ -117,7 +119,7 @@ internal sealed class StateTransfer
     }
 
     /// <summary>Replaces the large states in the new messages of the outbox with placeholders, and keeps the states for their receivers to fetch.</summary>
-    private void OfferOutgoingStates(long now)
+    private void OfferOutgoingStates(Instant now)
     {
         var outbox = _context.Outbox;
         ref var sendable = ref outbox.Sendable;
@@ -143,7 +145,7 @@ internal sealed class StateTransfer
         }
     }
 
-    private T Offer<T>(long now, NodeId to, T message)
+    private T Offer<T>(Instant now, NodeId to, T message)
         where T : class
     {
         if (WholeValue.In(message) is not { State.IsLarge: true } value)
@@ -183,12 +185,12 @@ internal sealed class StateTransfer
     }
 
     /// <summary>Drops the states that no transfer has needed for a while, so that an idle node holds only its current one.</summary>
-    private void CleanUp(long now)
+    private void CleanUp(Instant now)
     {
         var staged = _context.Acceptor.Staged is { State.IsLarge: true } large ? large : null;
         if (!ReferenceEquals(staged, _staged.Value))
         {
-            _staged = (staged, now + _timing.VoterRetention.Ticks);
+            _staged = (staged, now + _timing.VoterRetention);
         }
 
         if (now >= _cleanUpAt)
@@ -206,12 +208,12 @@ internal sealed class StateTransfer
                 _senders.Remove(node);
             }
 
-            _cleanUpAt = long.MaxValue;
+            _cleanUpAt = Instant.Never;
         }
 
-        if (_cleanUpAt == long.MaxValue && HasStatesToExpire())
+        if (_cleanUpAt == Instant.Never && HasStatesToExpire())
         {
-            _cleanUpAt = now + _timing.StallTimeout.Ticks;
+            _cleanUpAt = now + _timing.StallTimeout;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -27,7 +28,7 @@ internal sealed class ValueDifferences(AgreementContext context)
     private readonly Dictionary<NodeId, ImmutableArray<Position>> _basesOfVoters = [];
 
     /// <summary>The time at which an idle node drops all but its present value.</summary>
-    public long NextDeadline { get; private set; } = long.MaxValue;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     private ImmutableArray<Position> OwnBases => [.. _values.Select(static value => value.Position)];
 
@@ -82,7 +83,7 @@ internal sealed class ValueDifferences(AgreementContext context)
     }
 
     /// <summary>Shortens the requests in the outbox, from an index on. Call it at the end of each call to the engine.</summary>
-    public void Update(long now, int firstRequest)
+    public void Update(Instant now, int firstRequest)
     {
         TrackValues(now);
         var requests = context.Outbox.Requests;
@@ -107,11 +108,11 @@ internal sealed class ValueDifferences(AgreementContext context)
 
     private bool IsVoter(AcceptorId acceptor) => context.Proposer.Configuration is { Epoch: > 0 } voters && voters.Contains(acceptor);
 
-    private void TrackValues(long now)
+    private void TrackValues(Instant now)
     {
         if (now >= NextDeadline)
         {
-            NextDeadline = long.MaxValue;
+            NextDeadline = Instant.Never;
             _values.Clear();
             _batches.Clear();
             _basesOfVoters.Clear();
@@ -137,7 +138,7 @@ internal sealed class ValueDifferences(AgreementContext context)
         _values.Insert(0, value);
         if (_values.Count > 1)
         {
-            NextDeadline = now + context.Setup.TransferTiming.Retention.Ticks;
+            NextDeadline = now + context.Setup.TransferTiming.Retention;
         }
     }
 

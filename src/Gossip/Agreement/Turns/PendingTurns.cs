@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -12,18 +14,18 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     /// </summary>
     public static readonly TimeSpan SkipTime = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<ulong, (long Ticket, long Deadline, NodeId Asked)> _waiting = [];
+    private readonly Dictionary<ulong, (long Ticket, Instant Deadline, NodeId Asked)> _waiting = [];
     private readonly Dictionary<ulong, NodeId> _held = [];
-    private (NodeId Voter, long Until) _skipped;
+    private (NodeId Voter, Instant Until) _skipped;
     private ulong _lastNumber;
 
-    public long NextDeadline => _waiting.Count == 0 ? long.MaxValue : _waiting.Values.Min(request => request.Deadline);
+    public Instant NextDeadline => _waiting.Count == 0 ? Instant.Never : _waiting.Values.Min(request => request.Deadline);
 
     /// <summary>
     /// Requests a turn from the first of <paramref name="voters"/> that has not just been unreachable. If there is no such voter, the caller continues at once
     /// without a turn.
     /// </summary>
-    public void Request(long now, long ticket, long deadline, IEnumerable<NodeId> voters)
+    public void Request(Instant now, long ticket, Instant deadline, IEnumerable<NodeId> voters)
     {
         var node = voters.FirstOrDefault(voter => voter != _skipped.Voter || now >= _skipped.Until);
         if (node.IsNone)
@@ -61,11 +63,11 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     }
 
     /// <summary>Handles a node that cannot be reached. Callers that asked that node for a turn continue without a turn.</summary>
-    public void OnUnreachable(long now, NodeId node)
+    public void OnUnreachable(Instant now, NodeId node)
     {
         if (_waiting.Values.Any(request => request.Asked == node))
         {
-            _skipped = (node, now + SkipTime.Ticks);
+            _skipped = (node, now + SkipTime);
             Release(request => request.Asked == node);
         }
     }
@@ -73,11 +75,11 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     /// <summary>Handles a change of the members. Callers that asked a node that has died or left continue without a turn.</summary>
     public void OnPeers(Func<NodeId, bool> isPresent) => Release(request => !isPresent(request.Asked));
 
-    public void OnTick(long now) => Release(request => request.Deadline <= now);
+    public void OnTick(Instant now) => Release(request => request.Deadline <= now);
 
     public void Stop() => Release(static _ => true);
 
-    private void Release(Func<(long Ticket, long Deadline, NodeId Asked), bool> predicate)
+    private void Release(Func<(long Ticket, Instant Deadline, NodeId Asked), bool> predicate)
     {
         foreach (var (number, request) in _waiting.Where(request => predicate(request.Value)).ToArray())
         {

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -9,11 +11,11 @@ internal sealed class TurnProtocol(AgreementContext context)
     private readonly TurnQueue _queue = new(context.Outbox);
     private readonly PendingTurns _pending = new(context.Setup.Self, context.Outbox);
 
-    public long NextDeadline => Math.Min(_queue.NextDeadline, _pending.NextDeadline);
+    public Instant NextDeadline => Instant.Min(_queue.NextDeadline, _pending.NextDeadline);
 
     /// <summary>Asks the first voter that is present for a turn to read and then write.</summary>
     /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>
-    public void Request(long now, long ticket, long deadline)
+    public void Request(Instant now, long ticket, Instant deadline)
     {
         var voters = context.Configuration?.Acceptors ?? [];
         _pending.Request(now, ticket, deadline, voters.Select(static voter => voter.Node).Where(context.IsPresent));
@@ -21,7 +23,7 @@ internal sealed class TurnProtocol(AgreementContext context)
 
     public void End(ulong number) => _pending.End(number);
 
-    public void OnMessage(long now, NodeId from, TurnMessage message)
+    public void OnMessage(Instant now, NodeId from, TurnMessage message)
     {
         switch (message.Step)
         {
@@ -39,9 +41,9 @@ internal sealed class TurnProtocol(AgreementContext context)
 
     public void OnPeers() => _pending.OnPeers(context.IsPresent);
 
-    public void OnUnreachable(long now, NodeId node) => _pending.OnUnreachable(now, node);
+    public void OnUnreachable(Instant now, NodeId node) => _pending.OnUnreachable(now, node);
 
-    public void OnTick(long now)
+    public void OnTick(Instant now)
     {
         _queue.OnTick(now);
         if (now >= _pending.NextDeadline)

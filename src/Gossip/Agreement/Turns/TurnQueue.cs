@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Agreement;
@@ -28,11 +29,11 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
     private Turn? _current;
 
     /// <summary>The time at which the current turn ends automatically.</summary>
-    public long NextDeadline { get; private set; } = long.MaxValue;
+    public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public int WaitingCount => _queue.Count;
 
-    public void Request(long now, Turn turn)
+    public void Request(Instant now, Turn turn)
     {
         if (turn == _current || _listNodes.ContainsKey(turn))
         {
@@ -52,7 +53,7 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
     }
 
     /// <summary>Ends a turn, or removes it from the queue if it has not started.</summary>
-    public void End(long now, Turn turn)
+    public void End(Instant now, Turn turn)
     {
         if (turn == _current)
         {
@@ -66,7 +67,7 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
         Advance(now);
     }
 
-    public void OnTick(long now)
+    public void OnTick(Instant now)
     {
         if (now >= NextDeadline)
         {
@@ -75,7 +76,7 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
         }
     }
 
-    private void Advance(long now)
+    private void Advance(Instant now)
     {
         if (_current is not null)
         {
@@ -84,13 +85,13 @@ internal sealed class TurnQueue(AgreementOutbox outbox)
 
         if (_queue.First is not { } next)
         {
-            NextDeadline = long.MaxValue;
+            NextDeadline = Instant.Never;
             return;
         }
 
         _current = next.Value;
         Remove(next);
-        NextDeadline = now + MaxTurnDuration.Ticks;
+        NextDeadline = now + MaxTurnDuration;
         Grant(next.Value);
     }
 

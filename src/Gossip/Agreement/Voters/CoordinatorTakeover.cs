@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -9,18 +11,18 @@ internal sealed class CoordinatorTakeover(AgreementContext context)
     /// <summary>The ticket of the requests for a round. No caller waits for their results.</summary>
     public const long InternalTicket = -1;
 
-    private long _neededSince = long.MaxValue;
-    private long _requestedAt = long.MinValue;
+    private Instant _neededSince = Instant.Never;
+    private Instant _requestedAt = Instant.LongAgo;
 
     /// <summary>How long the state may go without a round, or null if it needs no coordinator.</summary>
     private TimeSpan? CoordinatorTimeout => context.Acceptor.Value?.State is { } state ? context.Setup.Maintenance?.CoordinatorTimeout(state) : null;
 
-    public void OnEpochChanged() => _neededSince = long.MaxValue;
+    public void OnEpochChanged() => _neededSince = Instant.Never;
 
     /// <summary>
     /// Requests a round at once if the coordinator is unreachable and the state needs one. Gossip would report the coordinator's death only seconds later.
     /// </summary>
-    public void OnUnreachable(long now, NodeId node)
+    public void OnUnreachable(Instant now, NodeId node)
     {
         if (!context.IsVoter || context.IsLeading || node != context.Proposer.Leader.Id)
         {
@@ -37,16 +39,16 @@ internal sealed class CoordinatorTakeover(AgreementContext context)
     }
 
     /// <summary>Requests a round if the state needs a coordinator, and the last one is absent or has been silent for too long.</summary>
-    public void EnsureForMaintenance(long now, Configuration configuration)
+    public void EnsureForMaintenance(Instant now, Configuration configuration)
     {
         if (!LacksCoordinator(now))
         {
-            _neededSince = long.MaxValue;
+            _neededSince = Instant.Never;
             return;
         }
 
         var last = context.Proposer.Leader.Id;
-        _neededSince = Math.Min(_neededSince, now);
+        _neededSince = Instant.Min(_neededSince, now);
         if (!HasWaitedForOthers(now, configuration, skipped: last))
         {
             return;
@@ -66,12 +68,12 @@ internal sealed class CoordinatorTakeover(AgreementContext context)
     /// Makes sure that there is a coordinator, because only that node can change the voters. Each takeover begins the change again. So all voters ask the
     /// same node, with one request at a time. Otherwise slow voters would preempt each other's ballots until they have to stop.
     /// </summary>
-    public void EnsureForVoterChange(long now, Configuration configuration)
+    public void EnsureForVoterChange(Instant now, Configuration configuration)
     {
         var last = context.Proposer.Leader.Id;
         var isLastPresent = !last.IsNone && context.IsPresent(last);
         var isLastActive = isLastPresent && context.Proposer.IsOtherActive(now);
-        _neededSince = Math.Min(_neededSince, now);
+        _neededSince = Instant.Min(_neededSince, now);
         if (isLastActive || !HasWaitedForOthers(now, configuration, skipped: default))
         {
             return;
@@ -81,27 +83,27 @@ internal sealed class CoordinatorTakeover(AgreementContext context)
         context.Client.RequestRound(now, InternalTicket, isLastPresent ? last : firstPresent);
     }
 
-    private bool LacksCoordinator(long now)
+    private bool LacksCoordinator(Instant now)
     {
         if (context.IsLeading || CoordinatorTimeout is not { } timeout)
         {
             return false;
         }
 
-        var isSilent = context.Proposer.LeaderSeenAt + timeout.Ticks < now;
+        var isSilent = context.Proposer.LeaderSeenAt + timeout < now;
         return isSilent || context.Peers.GetValueOrDefault(context.Proposer.Leader.Id) is { IsPresent: false };
     }
 
     /// <summary>Staggers the requests: the first present voter asks at once, and each later one waits longer. A stopping node has no time to wait.</summary>
-    private bool HasWaitedForOthers(long now, Configuration configuration, NodeId skipped)
+    private bool HasWaitedForOthers(Instant now, Configuration configuration, NodeId skipped)
     {
         var rank = context.Selection.IsLeaving ? 0 : CountVotersAhead(configuration, skipped);
-        return now - _neededSince >= rank * context.Setup.VoterTiming.Period.Ticks * 2;
+        return now - _neededSince >= rank * context.Setup.VoterTiming.Period * 2;
     }
 
     private int CountVotersAhead(Configuration configuration, NodeId skipped) => configuration.Acceptors
         .TakeWhile(voter => voter != context.Setup.Acceptor)
         .Count(voter => voter.Node != skipped && context.IsPeerPresent(voter.Node));
 
-    private void SubmitEmptyChange(long now) => context.Client.Change(now, InternalTicket, default, now + context.Setup.VoterTiming.Period.Ticks);
+    private void SubmitEmptyChange(Instant now) => context.Client.Change(now, InternalTicket, default, now + context.Setup.VoterTiming.Period);
 }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class Departures(VoterTiming timing)
 {
-    private readonly Dictionary<NodeId, long> _removedUntil = [];
+    private readonly Dictionary<NodeId, Instant> _removedUntil = [];
 
     /// <summary>The other nodes that may vote, now or after a failure. They are remembered, because a node that restarts has no notice for a moment.</summary>
     private readonly HashSet<NodeId> _eligible = [];
@@ -22,16 +24,16 @@ internal sealed class Departures(VoterTiming timing)
     public static bool NeedsProof(AgreementPeer peer) => MayHaveEnded(peer) && !peer.IsRefusing;
 
     /// <summary>Handles an operator's request to remove a voter.</summary>
-    public void Remove(NodeId node, long now) => _removedUntil[node] = now + timing.RemovalTimeout.Ticks;
+    public void Remove(NodeId node, Instant now) => _removedUntil[node] = now + timing.RemovalTimeout;
 
-    public bool IsRemoved(NodeId node, long now) => _removedUntil.TryGetValue(node, out var until) && now < until;
+    public bool IsRemoved(NodeId node, Instant now) => _removedUntil.TryGetValue(node, out var until) && now < until;
 
     /// <summary>Counts the nodes that may vote, now or after a failure. Returns null if no such node is known to have departed.</summary>
     /// <param name="now">The time.</param>
     /// <param name="voters">The current voters.</param>
     /// <param name="peers">The other members.</param>
     /// <param name="self">This node, or none if it has departed.</param>
-    public int? CountRemaining(long now, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers, NodeId self)
+    public int? CountRemaining(Instant now, IReadOnlyDictionary<AcceptorId, VoterState> voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers, NodeId self)
     {
         foreach (var node in _removedUntil.Keys.Where(node => !IsRemoved(node, now)))
         {

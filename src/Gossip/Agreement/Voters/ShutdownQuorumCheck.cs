@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -21,14 +23,14 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
     private RegisterId _register;
     private ulong _tag = FirstTag;
     private bool _isSecondQuery;
-    private long _deadline;
-    private long? _openingDeadline;
+    private Instant _deadline;
+    private Instant? _openingDeadline;
 
     /// <summary>The time of the next check.</summary>
-    public long NextDeadline { get; private set; }
+    public Instant NextDeadline { get; private set; }
 
     /// <summary>Handles a reply. The reply says whether the acceptor is also leaving.</summary>
-    public void OnReply(long now, AcceptorReply reply)
+    public void OnReply(Instant now, AcceptorReply reply)
     {
         if (reply is not Report report || report.Tag != _tag)
         {
@@ -41,7 +43,7 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
         }
         else if (report.IsCatchingUp)
         {
-            _deadline = now + timing.CatchUpTimeout.Ticks; // the acceptor stays, but writes would wait for it if this node stopped now
+            _deadline = now + timing.CatchUpTimeout; // the acceptor stays, but writes would wait for it if this node stopped now
         }
         else
         {
@@ -50,7 +52,7 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
     }
 
     /// <summary>Handles an acceptor that is still opening its storage. It gets some time, because to replace this node now could leave one voter.</summary>
-    public void OnOpening(long now) => _openingDeadline ??= now + timing.CatchUpTimeout.Ticks;
+    public void OnOpening(Instant now) => _openingDeadline ??= now + timing.CatchUpTimeout;
 
     /// <summary>Whether an acceptor reported that it is leaving.</summary>
     public bool IsLeaving(AcceptorId acceptor) => _leaving.Contains(acceptor);
@@ -62,19 +64,19 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
     /// <param name="others">The other acceptors that are present.</param>
     /// <param name="requests">Receives the requests.</param>
     /// <returns>True if enough acceptors are staying, false if too few are, and null if that is not known yet.</returns>
-    public bool? Update(long now, RegisterId register, int needed, IReadOnlyCollection<AcceptorId> others, List<(NodeId To, AcceptorRequest Request)> requests)
+    public bool? Update(Instant now, RegisterId register, int needed, IReadOnlyCollection<AcceptorId> others, List<(NodeId To, AcceptorRequest Request)> requests)
     {
         if (register != _register)
         {
             _register = register;
             _isSecondQuery = false;
-            _deadline = now + timing.ShutdownCheckTimeout.Ticks;
+            _deadline = now + timing.ShutdownCheckTimeout;
             NextDeadline = now;
             _staying.Clear();
             _leaving.Clear();
         }
 
-        var hasTimedOut = now >= Math.Max(_deadline, _openingDeadline ?? _deadline);
+        var hasTimedOut = now >= Instant.Max(_deadline, _openingDeadline ?? _deadline);
         if (hasTimedOut || others.Count(acceptor => !IsLeaving(acceptor)) < needed)
         {
             return false;
@@ -88,7 +90,7 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
 
         if (now >= NextDeadline)
         {
-            NextDeadline = now + timing.ShutdownCheckPeriod.Ticks;
+            NextDeadline = now + timing.ShutdownCheckPeriod;
             _isSecondQuery = areEnough;
             _staying.Clear();
             _tag++;

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -18,11 +20,11 @@ internal sealed class Standby(AgreementContext context)
     private (RegisterId Register, AcceptorId Voter)? _source;
     private (RegisterId Register, AcceptorId Voter)? _oneOfSeveral;
     private RegisterId _openedEpoch;
-    private long _nextQuery;
+    private Instant _nextQuery;
     private bool _isWriting;
 
     /// <summary>The time of the next query. There is none while a record waits for the disk, so a slow disk collects no backlog.</summary>
-    public long NextDeadline => _source is null || _isWriting ? long.MaxValue : _nextQuery;
+    public Instant NextDeadline => _source is null || _isWriting ? Instant.Never : _nextQuery;
 
     /// <summary>Chooses which of several voters to copy. This scans all members, so it runs in the periodic check, and not in <see cref="Update"/>.</summary>
     public void ChooseVoter()
@@ -36,7 +38,7 @@ internal sealed class Standby(AgreementContext context)
     }
 
     /// <summary>Sends a query if one is due.</summary>
-    public void Update(long now, bool mayCopy)
+    public void Update(Instant now, bool mayCopy)
     {
         _source = mayCopy ? FindSource() : null;
         if (_source is not var (register, voter) || now < NextDeadline)
@@ -44,7 +46,7 @@ internal sealed class Standby(AgreementContext context)
             return;
         }
 
-        _nextQuery = now + context.Setup.VoterTiming.StandbyPeriod.Ticks;
+        _nextQuery = now + context.Setup.VoterTiming.StandbyPeriod;
         var known = context.Acceptor.Register == register ? context.Acceptor.Value!.Position : Position.None;
 
         // A former voter keeps its sealed value until a ballot proves that the new epoch has opened. Any node may need that value to open it.
@@ -53,7 +55,7 @@ internal sealed class Standby(AgreementContext context)
     }
 
     /// <summary>Handles the voter's answer, or the confirmation that the last record is durable.</summary>
-    public void OnReply(long now, AcceptorReply reply)
+    public void OnReply(Instant now, AcceptorReply reply)
     {
         if (reply.From == context.Setup.Acceptor)
         {
@@ -80,7 +82,7 @@ internal sealed class Standby(AgreementContext context)
         return _oneOfSeveral?.Register == context.Client.Register ? _oneOfSeveral : null;
     }
 
-    private void OnReport(long now, RegisterId register, Report report)
+    private void OnReport(Instant now, RegisterId register, Report report)
     {
         if (report.Delta is not { } delta)
         {
@@ -103,7 +105,7 @@ internal sealed class Standby(AgreementContext context)
         context.Outbox.Replies.Add(new GatedReply(context.Setup.Self, confirmation, record, context.Acceptor.CreateCheckpoint()));
         if (delta.Full is null)
         {
-            _nextQuery = Math.Min(_nextQuery, now + context.Setup.VoterTiming.BusyStandbyPeriod.Ticks);
+            _nextQuery = Instant.Min(_nextQuery, now + context.Setup.VoterTiming.BusyStandbyPeriod);
         }
     }
 }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Handles a change of the voters that is decided, but cannot be completed because none of the new voters is present. Pure.</summary>
@@ -13,7 +15,7 @@ internal sealed class UnopenedEpoch(AgreementContext context, EpochFollower foll
     private bool HoldsSealOfCurrentEpoch => context.Acceptor is { Value: { IsSealed: true, Configuration.Epoch: > 0 } held, IsVoter: true }
         && context.Client.Register == new RegisterId(held.HistoryId.Incarnation, held.Configuration.Epoch + 1);
 
-    public void Check(long now)
+    public void Check(Instant now)
     {
         if (context.Proposer.OpeningValue is { } opening)
         {
@@ -26,7 +28,7 @@ internal sealed class UnopenedEpoch(AgreementContext context, EpochFollower foll
         }
     }
 
-    private void FollowIfUnreachable(long now, RegisterValue opening)
+    private void FollowIfUnreachable(Instant now, RegisterValue opening)
     {
         if (opening.HistoryId.Incarnation == context.HistoryId.Incarnation && !HasPresentVoter(opening.Configuration))
         {

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>Shuts the node down without leaving the register short of a majority of its voters, or of its last copy. Pure (no I/O or clocks).</summary>
@@ -10,9 +12,9 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
 {
     private ShutdownQuorumCheck _quorumCheck = new(context.Setup.VoterTiming);
     private Phase _phase;
-    private (long Epoch, long Until) _staged;
-    private long _shutdownDeadline;
-    private long _votersExpectedUntil;
+    private (long Epoch, Instant Until) _staged;
+    private Instant _shutdownDeadline;
+    private Instant _votersExpectedUntil;
 
     private enum Phase
     {
@@ -28,12 +30,12 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     /// <summary>Whether the node may stop: either the register keeps its majority without this node, or this node cannot be replaced as a voter.</summary>
     public bool MayStop => _phase == Phase.ReadyToStop;
 
-    public void OnStarted(long now) => _votersExpectedUntil = context.IsVoter ? now + context.Setup.VoterTiming.ShutdownTimeout.Ticks : now;
+    public void OnStarted(Instant now) => _votersExpectedUntil = context.IsVoter ? now + context.Setup.VoterTiming.ShutdownTimeout : now;
 
     /// <summary>Records that this node has received the register's value in order to vote in the epoch after <paramref name="epoch"/>.</summary>
-    public void OnStaged(long now, long epoch) => _staged = (epoch, now + context.Setup.ProposerTiming.StageTimeout.Ticks);
+    public void OnStaged(Instant now, long epoch) => _staged = (epoch, now + context.Setup.ProposerTiming.StageTimeout);
 
-    public void OnReply(long now, AcceptorReply reply)
+    public void OnReply(Instant now, AcceptorReply reply)
     {
         if (HasBegun)
         {
@@ -41,14 +43,14 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
         }
     }
 
-    public void Begin(long now)
+    public void Begin(Instant now)
     {
         if (_phase == Phase.Running)
         {
             _phase = Phase.Stopping;
         }
 
-        _shutdownDeadline = now + context.Setup.VoterTiming.ShutdownTimeout.Ticks;
+        _shutdownDeadline = now + context.Setup.VoterTiming.ShutdownTimeout;
         if (rescue.HoldsUpStop)
         {
             context.CheckBy(now);
@@ -61,7 +63,7 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
         _quorumCheck = new ShutdownQuorumCheck(context.Setup.VoterTiming);
     }
 
-    public void Update(long now)
+    public void Update(Instant now)
     {
         if (_phase != Phase.Stopping)
         {
@@ -83,7 +85,7 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
         }
     }
 
-    private void KeepOrWithdrawVote(long now)
+    private void KeepOrWithdrawVote(Instant now)
     {
         switch (MayStopAsVoter(now))
         {
@@ -105,7 +107,7 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     }
 
     /// <summary>Whether this node may stop without being replaced. Null until the other voters have answered.</summary>
-    private bool? MayStopAsVoter(long now)
+    private bool? MayStopAsVoter(Instant now)
     {
         var voters = context.Configuration!;
         var others = voters.Acceptors.Where(voter => voter != context.Setup.Acceptor && context.IsPeerPresent(voter.Node)).ToList();
@@ -124,7 +126,7 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     }
 
     /// <summary>Whether the nodes that stay cannot form a majority of <see cref="AgreementSetup.MinVoters"/> voters without this one.</summary>
-    private bool MustStayVoter(long now)
+    private bool MustStayVoter(Instant now)
     {
         var voters = context.Configuration!;
         var minimum = Math.Min(context.Setup.MinVoters, voters.Acceptors.Length);
@@ -138,7 +140,7 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
         return !hasSpare || staying.Count <= minimum / 2;
     }
 
-    private bool IsVoteNeeded(long now)
+    private bool IsVoteNeeded(Instant now)
     {
         if (!context.IsVoter)
         {
@@ -150,15 +152,15 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     }
 
     /// <summary>Whether this node is about to become a voter: it has received the register's value for the next epoch, and that epoch may still open.</summary>
-    private bool IsBecomingVoter(long now) => now < Math.Min(_staged.Until, _shutdownDeadline) && context.Configuration?.Epoch <= _staged.Epoch;
+    private bool IsBecomingVoter(Instant now) => now < Instant.Min(_staged.Until, _shutdownDeadline) && context.Configuration?.Epoch <= _staged.Epoch;
 
     /// <summary>
     /// Whether another node that is not leaving could vote. While the answer is unknown, returns true for a short time. A node that has just joined may not
     /// have reported yet whether it votes. Voters that restarted together may not have found each other yet.
     /// </summary>
-    private bool HasOtherCandidate(long now) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => MayBeCandidate(now, peer));
+    private bool HasOtherCandidate(Instant now) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => MayBeCandidate(now, peer));
 
-    private bool MayBeCandidate(long now, AgreementPeer peer) => peer switch
+    private bool MayBeCandidate(Instant now, AgreementPeer peer) => peer switch
     {
         { IsPresent: false } => false,
         { Notice: { } notice } => notice.OffersVote && !_quorumCheck.IsLeaving(new AcceptorId(peer.Id, notice.ReplicaId)),

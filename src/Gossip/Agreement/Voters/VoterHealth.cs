@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -17,7 +19,7 @@ internal sealed class VoterHealth
     /// <param name="now">The time.</param>
     /// <param name="timeout">How long the voter may be missing before it should be replaced.</param>
     /// <param name="hasDeparted">Whether the voter then is removed even if there is no replacement.</param>
-    public void SetMissing(AcceptorId voter, long now, TimeSpan timeout, bool hasDeparted) =>
+    public void SetMissing(AcceptorId voter, Instant now, TimeSpan timeout, bool hasDeparted) =>
         _missing[voter] = new Absence(_missing.TryGetValue(voter, out var before) ? before.Since : now, timeout, hasDeparted);
 
     /// <summary>Records that the voter cannot vote, because its node has a different replica id.</summary>
@@ -27,10 +29,10 @@ internal sealed class VoterHealth
     public void SetFound(AcceptorId voter) => _lost.Remove(voter);
 
     /// <summary>Gets for how long a voter has not served. Zero if it serves.</summary>
-    public TimeSpan GetAbsence(AcceptorId voter, long now) => new(_missing.TryGetValue(voter, out var absence) ? now - absence.Since : 0);
+    public TimeSpan GetAbsence(AcceptorId voter, Instant now) => _missing.TryGetValue(voter, out var absence) ? now - absence.Since : TimeSpan.Zero;
 
     /// <summary>Gets the current state of each voter.</summary>
-    public Dictionary<AcceptorId, VoterState> GetStates(Configuration configuration, long now)
+    public Dictionary<AcceptorId, VoterState> GetStates(Configuration configuration, Instant now)
     {
         // Removes the voters of earlier epochs.
         _lost.IntersectWith(configuration.Acceptors);
@@ -45,10 +47,10 @@ internal sealed class VoterHealth
         return configuration.Acceptors.ToDictionary(voter => voter, voter => GetState(voter, now));
     }
 
-    private VoterState GetState(AcceptorId voter, long now)
+    private VoterState GetState(AcceptorId voter, Instant now)
     {
         var isMissing = _missing.TryGetValue(voter, out var absence);
-        if (_lost.Contains(voter) || (isMissing && now - absence.Since >= absence.Timeout.Ticks))
+        if (_lost.Contains(voter) || (isMissing && now - absence.Since >= absence.Timeout))
         {
             return absence.HasDeparted ? VoterState.Departed : VoterState.Failed;
         }
@@ -56,5 +58,5 @@ internal sealed class VoterHealth
         return isMissing ? VoterState.Missing : VoterState.Serving;
     }
 
-    private readonly record struct Absence(long Since, TimeSpan Timeout, bool HasDeparted);
+    private readonly record struct Absence(Instant Since, TimeSpan Timeout, bool HasDeparted);
 }

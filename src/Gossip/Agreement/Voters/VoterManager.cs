@@ -21,7 +21,7 @@ internal sealed class VoterManager(AgreementContext context, VoterMonitor monito
     /// <summary>Whether another voter has withdrawn its offer to vote, for example because it is about to stop.</summary>
     private bool HasVoterToReplace => context.Configuration?.Acceptors.Any(voter => context.NoticeOf(voter) is { OffersVote: false }) == true;
 
-    public void OnPeers(long now)
+    public void OnPeers(Instant now)
     {
         if (HasVoterToReplace)
         {
@@ -31,13 +31,13 @@ internal sealed class VoterManager(AgreementContext context, VoterMonitor monito
         Monitor.PruneResponses();
     }
 
-    public void SetStorageFailed(long now, bool hasFailed)
+    public void SetStorageFailed(Instant now, bool hasFailed)
     {
         context.Selection.HasStorageFailed = hasFailed;
         context.NextCheck = now;
     }
 
-    public void OfferVote(long now, bool offers)
+    public void OfferVote(Instant now, bool offers)
     {
         context.Selection.IsLeaving = !offers;
         context.NextCheck = now;

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -22,7 +24,7 @@ internal sealed class VoterMonitor(AgreementContext context)
         return context.Configuration?.HasVoterOn(node) == true;
     }
 
-    public void OnRemoveVoter(long now, RemoveVoter removal)
+    public void OnRemoveVoter(Instant now, RemoveVoter removal)
     {
         if (removal.Register != context.Client.Register || context.Configuration?.Contains(removal.Voter) != true)
         {
@@ -45,7 +47,7 @@ internal sealed class VoterMonitor(AgreementContext context)
         PruneResponses();
     }
 
-    public void OnUnreachable(long now, NodeId node) => _takeover.OnUnreachable(now, node);
+    public void OnUnreachable(Instant now, NodeId node) => _takeover.OnUnreachable(now, node);
 
     /// <summary>Forgets what would make returning members look failed: the requests that they missed, and that they ran with other storage.</summary>
     /// <param name="view">The new view, before it replaces <see cref="AgreementContext.Peers"/>.</param>
@@ -78,7 +80,7 @@ internal sealed class VoterMonitor(AgreementContext context)
         || context.Configuration?.Contains(acceptor) == true
         || context.Peers.GetValueOrDefault(acceptor.Node)?.Notice?.ReplicaId == acceptor.ReplicaId);
 
-    public void CheckVoters(long now, Configuration configuration, AgreementNotice ownNotice)
+    public void CheckVoters(Instant now, Configuration configuration, AgreementNotice ownNotice)
     {
         foreach (var voter in configuration.Acceptors)
         {
@@ -109,7 +111,7 @@ internal sealed class VoterMonitor(AgreementContext context)
         }
     }
 
-    private bool NeedsProbe(long now, AcceptorId voter)
+    private bool NeedsProbe(Instant now, AcceptorId voter)
     {
         if (context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: false } absent)
         {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -34,11 +35,11 @@ internal sealed class VoterSelection(AgreementSetup setup)
     public void OnStorageOpened(AcceptorId acceptor) => _health.SetFound(acceptor);
 
     /// <inheritdoc cref="VoterHealth.GetAbsence"/>
-    public TimeSpan GetAbsence(AcceptorId voter, long now) => _health.GetAbsence(voter, now);
+    public TimeSpan GetAbsence(AcceptorId voter, Instant now) => _health.GetAbsence(voter, now);
 
     /// <summary>Chooses the next voters. Returns null if the current voters should stay, or if there is no better choice at present.</summary>
     public ImmutableArray<AcceptorId>? Choose(
-        long now,
+        Instant now,
         Configuration configuration,
         AgreementNotice ownNotice,
         IReadOnlyDictionary<NodeId, AgreementPeer> peers,
@@ -77,7 +78,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
     }
 
     /// <summary>Whether <see cref="AgreementSetup.MinVoters"/> applies to a departed voter, which must be able to return and vote.</summary>
-    private bool MayBeKept(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    private bool MayBeKept(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
     {
         if (setup.MinVoters <= 1 || Departures.IsRemoved(voter.Node, now))
         {
@@ -118,7 +119,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
             preferred?.HasVoterOn(node) == true);
     }
 
-    private void UpdateHealth(long now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isSilent, bool hasSpare)
+    private void UpdateHealth(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isSilent, bool hasSpare)
     {
         var isOwnNode = voter.Node == setup.Acceptor.Node;
         var peer = peers.GetValueOrDefault(voter.Node);

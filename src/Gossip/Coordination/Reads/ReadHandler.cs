@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Coordination;
 
@@ -19,20 +20,20 @@ internal sealed class ReadHandler : IAnswerer
 
     public int SnapshotCount => _snapshots.Count;
 
-    public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question) => ReadQuestion.TryRead(question, out var read)
+    public byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question) => ReadQuestion.TryRead(question, out var read)
         ? Answer(now, read with { Snapshot = value.Position.Digest.Low }, (CoordinationState)value.State, value.HistoryId.Incarnation)
         : [];
 
     /// <summary>Answers the question for a further page. The answer is empty if the snapshot was dropped.</summary>
-    public byte[] AnswerPage(long now, ReadQuestion question) =>
+    public byte[] AnswerPage(Instant now, ReadQuestion question) =>
         _snapshots.TryGetValue(question.Snapshot, out var snapshot) ? Answer(now, question, snapshot.State, snapshot.Register) : [];
 
     /// <summary>Drops the snapshots that are unused, or too far from the node's current state.</summary>
-    public void Expire(long now, CoordinationState? current)
+    public void Expire(Instant now, CoordinationState? current)
     {
         foreach (var (number, (state, _, usedAt)) in _snapshots)
         {
-            var isUnused = now - usedAt >= Retention.Ticks;
+            var isUnused = now - new Instant(usedAt) >= Retention;
             var retainsTooMuch = current is not null && Math.Abs(current.Store.Log.Turnover - state.Store.Log.Turnover) > MaxTurnover;
             if (isUnused || retainsTooMuch)
             {
@@ -41,12 +42,12 @@ internal sealed class ReadHandler : IAnswerer
         }
     }
 
-    private byte[] Answer(long now, ReadQuestion question, CoordinationState state, Guid register)
+    private byte[] Answer(Instant now, ReadQuestion question, CoordinationState state, Guid register)
     {
         var answer = question.Answer(state, register);
         if (answer.Next is not null)
         {
-            _snapshots[question.Snapshot] = (state, register, now);
+            _snapshots[question.Snapshot] = (state, register, now.Ticks);
             if (_snapshots.Count > MaxSnapshots)
             {
                 _snapshots.Remove(_snapshots.MinBy(static snapshot => snapshot.Value.UsedAt).Key);

@@ -70,7 +70,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     /// Chooses the first voters: those of the table. If one of them is known to lack support for the register, or too few of them serve, the choice is among
     /// the members that support it.
     /// </summary>
-    private ImmutableArray<AcceptorId>? ChooseVoters(AgreementEngine engine, long now)
+    private ImmutableArray<AcceptorId>? ChooseVoters(AgreementEngine engine, Instant now)
     {
         var view = node.View;
         var self = table.Agreement.Setup;

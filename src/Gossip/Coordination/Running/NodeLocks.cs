@@ -271,7 +271,7 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         foreach (var (ticket, change, deadline) in _outbox.Changes)
         {
-            _register.Calls.RequestChange(_encode(change), deadline, change.IsUrgent, result => OnResult(ticket, change, result));
+            _register.Calls.RequestChange(_encode(change), new Instant(deadline), change.IsUrgent, result => OnResult(ticket, change, result));
         }
 
         _outbox.Clear();

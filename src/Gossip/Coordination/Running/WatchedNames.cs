@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Registers;
 
 namespace Gossip.Coordination;
@@ -32,7 +33,7 @@ internal sealed class WatchedNames(AgreementHost register)
             return;
         }
 
-        var isDue = _hasChanged || !ReferenceEquals(voters, _announcedTo) || register.Pump.Now >= _announceAt;
+        var isDue = _hasChanged || !ReferenceEquals(voters, _announcedTo) || register.Pump.Now >= new Instant(_announceAt);
         if (!isDue)
         {
             return;
@@ -40,7 +41,7 @@ internal sealed class WatchedNames(AgreementHost register)
 
         _hasChanged = false;
         _announcedTo = voters;
-        _announceAt = register.Pump.Now + WatchFilter.Period.Ticks;
+        _announceAt = (register.Pump.Now + WatchFilter.Period).Ticks;
 
         // If the names exceed a limit, an empty message asks for all notifications.
         var body = _counts.Count <= CoordinationInquiry.MaxWatched ? new CoordinationInquiry(null, [.. _counts.Keys]).Encode() : [];

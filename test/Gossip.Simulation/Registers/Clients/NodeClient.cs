@@ -37,14 +37,14 @@ internal sealed class NodeClient
     {
         var ticket = ++_lastTicket;
         _calls[ticket] = then;
-        _node.Call((engine, now) => engine.Change(now, ticket, body, now + timeout.Ticks));
+        _node.Call((engine, now) => engine.Change(now, ticket, body, now + timeout));
     }
 
     public void Read(TimeSpan timeout, Action<ClientResult> then)
     {
         var ticket = ++_lastTicket;
         _calls[ticket] = then;
-        _node.Call((engine, now) => engine.Read(now, ticket, now + timeout.Ticks));
+        _node.Call((engine, now) => engine.Read(now, ticket, now + timeout));
     }
 
     /// <summary>Passes results to the callers that wait for them.</summary>

@@ -12,17 +12,17 @@ namespace Gossip.Simulation.Registers;
 /// </summary>
 internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format = null)
 {
-    public static readonly long Step = TimeSpan.FromMilliseconds(5).Ticks;
-    private static readonly long GossipDelay = TimeSpan.FromMilliseconds(200).Ticks;
+    public static readonly TimeSpan Step = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan GossipDelay = TimeSpan.FromMilliseconds(200);
     private readonly SeededRandom _random = new(seed);
     private readonly IRegisterFormat _format = format ?? TableFormat.Instance;
-    private readonly PriorityQueue<Action, (long At, long Order)> _mail = new();
+    private readonly PriorityQueue<Action, (Instant At, long Order)> _mail = new();
     private readonly HashSet<(int, int)> _cuts = [];
     private readonly HashSet<(int, int)> _cutLinks = [];
     private long _order;
     private long _ticket;
 
-    public long Now { get; private set; } = TimeSpan.FromHours(1).Ticks;
+    public Instant Now { get; private set; } = Instant.Zero + TimeSpan.FromHours(1);
 
     public SortedDictionary<int, Member> Members { get; } = [];
 
@@ -89,7 +89,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public void Leave(int node, double seconds = 8)
     {
         Members[node].LeavingSince = Now;
-        Members[node].LeavesAt = Now + TimeSpan.FromSeconds(seconds).Ticks;
+        Members[node].LeavesAt = Now + TimeSpan.FromSeconds(seconds);
         Members[node].Engine.BeginShutdown(Now);
         CarryOut(Members[node]);
     }
@@ -123,11 +123,11 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     }
 
     /// <summary>Lets a node that just started find the others only after some time, as when all start at once and look for each other.</summary>
-    public void Meet(int node, double afterSeconds) => Members[node].MeetsAt = Now + TimeSpan.FromSeconds(afterSeconds).Ticks;
+    public void Meet(int node, double afterSeconds) => Members[node].MeetsAt = Now + TimeSpan.FromSeconds(afterSeconds);
 
     public void Run(TimeSpan time)
     {
-        for (var end = Now + time.Ticks; Now < end; Now = Next(end))
+        for (var end = Now + time; Now < end; Now = Next(end))
         {
             while (_mail.TryPeek(out var deliver, out var due) && due.At <= Now)
             {
@@ -152,7 +152,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
 
                 if (Now >= member.LeavesAt || (member.Engine.MayStop && _random.Next(2) == 0))
                 {
-                    Shutdowns.Add((member.Node, TimeSpan.FromTicks(Now - member.LeavingSince).TotalSeconds));
+                    Shutdowns.Add((member.Node, (Now - member.LeavingSince).TotalSeconds));
                     Stop(member.Node, PeerPresence.Left);
                 }
             }
@@ -162,18 +162,18 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public void Run(double seconds) => Run(TimeSpan.FromSeconds(seconds));
 
     /// <summary>The next step at which something is due, or the last one. The steps between would change nothing, and quiet clusters have many.</summary>
-    private long Next(long end)
+    private Instant Next(Instant end)
     {
-        var due = _mail.TryPeek(out _, out var mail) ? Math.Min(mail.At, end) : end;
+        var due = _mail.TryPeek(out _, out var mail) ? Instant.Min(mail.At, end) : end;
         foreach (var member in Members.Values)
         {
             if (member.IsRunning)
             {
-                due = member.Engine.MayStop ? Now : Math.Min(Math.Min(due, member.Engine.NextDeadline), Math.Min(member.GossipAt, member.LeavesAt));
+                due = member.Engine.MayStop ? Now : Instant.Min(Instant.Min(due, member.Engine.NextDeadline), Instant.Min(member.GossipAt, member.LeavesAt));
             }
         }
 
-        return Now + (Step * Math.Max(1, (due - Now + Step - 1) / Step));
+        return Now + (Step * Math.Max(1, ((due - Now + Step).Ticks - 1) / Step.Ticks));
     }
 
     /// <summary>Has a node change the register; the call has as long as that.</summary>
@@ -184,7 +184,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     /// <summary>Starts a change of the register on a node. The result appears in <see cref="Results"/> under the returned ticket.</summary>
     public long BeginChange(int node, ReadOnlyMemory<byte> body, double seconds)
     {
-        Members[node].Engine.Change(Now, ++_ticket, body, Now + TimeSpan.FromSeconds(seconds).Ticks);
+        Members[node].Engine.Change(Now, ++_ticket, body, Now + TimeSpan.FromSeconds(seconds));
         CarryOut(Members[node]);
         return _ticket;
     }
@@ -192,7 +192,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     /// <summary>Starts a read of the register on a node.</summary>
     public long BeginRead(int node, double seconds)
     {
-        Members[node].Engine.Read(Now, ++_ticket, Now + TimeSpan.FromSeconds(seconds).Ticks);
+        Members[node].Engine.Read(Now, ++_ticket, Now + TimeSpan.FromSeconds(seconds));
         CarryOut(Members[node]);
         return _ticket;
     }
@@ -262,13 +262,13 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         }
     }
 
-    private bool HaveMet(Member one, Member other) => one == other || Now >= Math.Max(one.MeetsAt, other.MeetsAt);
+    private bool HaveMet(Member one, Member other) => one == other || Now >= Instant.Max(one.MeetsAt, other.MeetsAt);
 
     private ClientResult Await(long ticket, double seconds)
     {
-        for (var end = Now + TimeSpan.FromSeconds(seconds + 1).Ticks; Now < end && !Results.Exists(result => result.Ticket == ticket);)
+        for (var end = Now + TimeSpan.FromSeconds(seconds + 1); Now < end && !Results.Exists(result => result.Ticket == ticket);)
         {
-            Run(TimeSpan.FromTicks(Step));
+            Run(Step);
         }
 
         return Results.Find(result => result.Ticket == ticket)!;
@@ -304,7 +304,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
                     CarryOut(there);
                 }
             },
-            (Now + TimeSpan.FromMilliseconds(1).Ticks + _random.NextTicks(Jitter.Ticks), _order++));
+            (Now + TimeSpan.FromMilliseconds(1) + _random.NextDuration(Jitter), _order++));
     }
 
     /// <summary>The other nodes as a node knows them, with the last notice of each.</summary>
@@ -377,12 +377,12 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         public PeerPresence Presence { get; set; } = PeerPresence.Dead;
 
         /// <summary>The deadline of its shutdown.</summary>
-        public long LeavesAt { get; set; } = long.MaxValue;
+        public Instant LeavesAt { get; set; } = Instant.Never;
 
-        public long LeavingSince { get; set; }
+        public Instant LeavingSince { get; set; }
 
         /// <summary>The time at which it and the other nodes find each other.</summary>
-        public long MeetsAt { get; set; }
+        public Instant MeetsAt { get; set; }
 
         /// <summary>Whether its host, or a firewall before it, reports that no process listens.</summary>
         public bool RefusesConnections { get; set; }
@@ -393,6 +393,6 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         /// <summary>Its storage does not answer.</summary>
         public bool HasHungDisk { get; set; }
 
-        public long GossipAt { get; set; }
+        public Instant GossipAt { get; set; }
     }
 }

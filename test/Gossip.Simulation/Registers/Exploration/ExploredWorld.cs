@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;
 
@@ -129,7 +130,7 @@ internal sealed class ExploredWorld
         var world = new ExploredWorld(bounds, acceptors.ToImmutable(), [.. proposers], [], ImmutableDictionary<(long, Ballot, Position), int>.Empty, ImmutableDictionary<long, RegisterValue>.Empty.Add(0, opening));
         for (var i = 0; i < bounds.Proposers; i++)
         {
-            world = world.Touch(i, proposer => proposer.Follow(0, opening.GetRegisterId(default), opening.Configuration, opening));
+            world = world.Touch(i, proposer => proposer.Follow(Instant.Zero, opening.GetRegisterId(default), opening.Configuration, opening));
         }
 
         return world;
@@ -143,7 +144,7 @@ internal sealed class ExploredWorld
             var message = same.First();
             var without = With(_left, _messages.Remove(message));
             var unanswered = without.Deliver(message, out var reply);
-            var answered = unanswered.Touch(message.Proposer, proposer => proposer.OnReply(0, reply));
+            var answered = unanswered.Touch(message.Proposer, proposer => proposer.OnReply(Instant.Zero, reply));
             if (unanswered.Has(without._acceptors) && answered.Has(without._proposers) && answered._messages.Count == without._messages.Count)
             {
                 yield return ($"void {message}", without); // it has no effect, now or later, so its time of arrival does not matter
@@ -155,7 +156,7 @@ internal sealed class ExploredWorld
             if (_left.Duplicates > 0)
             {
                 var twice = With(_left with { Duplicates = _left.Duplicates - 1 }, _messages).Deliver(message, out reply);
-                yield return ($"call twice {message}", twice.Touch(message.Proposer, proposer => proposer.OnReply(0, reply)));
+                yield return ($"call twice {message}", twice.Touch(message.Proposer, proposer => proposer.OnReply(Instant.Zero, reply)));
             }
         }
 
@@ -171,12 +172,12 @@ internal sealed class ExploredWorld
         {
             // All voters but one stay. So majorities of both epochs share the fewest acceptors.
             var seats = Seats(_acceptors.Length)[1..];
-            yield return ("reconfigure", With(_left with { Reconfigurations = 0 }, _messages).Touch(0, proposer => proposer.TryReconfigure(0, seats)));
+            yield return ("reconfigure", With(_left with { Reconfigurations = 0 }, _messages).Touch(0, proposer => proposer.TryReconfigure(Instant.Zero, seats)));
         }
 
         for (var i = 0; _left.Ticks > 0 && i < _proposers.Length; i++)
         {
-            if (_proposers[i].Part.Proposer.NextDeadline < long.MaxValue)
+            if (_proposers[i].Part.Proposer.NextDeadline < Instant.Never)
             {
                 yield return ($"tick p{i}", With(_left with { Ticks = _left.Ticks - 1 }, _messages).Touch(i, proposer => proposer.OnTick(proposer.NextDeadline)));
             }
@@ -217,11 +218,11 @@ internal sealed class ExploredWorld
             {
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
                 var change = new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text);
-                part.Proposer.Submit(0, part.Asked, change, long.MaxValue, takeOver: true);
+                part.Proposer.Submit(Instant.Zero, part.Asked, change, Instant.Never, takeOver: true);
             }
-            else if (part.Proposer.NextDeadline <= 1)
+            else if (part.Proposer.NextDeadline <= new Instant(1))
             {
-                part.Proposer.OnTick(1); // the pause ends at once
+                part.Proposer.OnTick(new Instant(1)); // the pause ends at once
             }
             else
             {

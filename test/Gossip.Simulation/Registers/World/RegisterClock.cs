@@ -15,7 +15,7 @@ internal sealed class RegisterClock(RegisterWorld world, int node)
     private bool _isSet;
 
     /// <summary>The time since the process started, as its engine counts it.</summary>
-    public long Now => world.Setup.Drift == 0 ? world.Now - _born : (long)((world.Now - _born) * _rate);
+    public Instant Now => new(world.Setup.Drift == 0 ? world.Now - _born : (long)((world.Now - _born) * _rate));
 
     /// <summary>The error of the wall clock.</summary>
     public TimeSpan Skew { get; private set; }
@@ -23,7 +23,7 @@ internal sealed class RegisterClock(RegisterWorld world, int node)
     public DateTimeOffset Wall => Epoch + TimeSpan.FromTicks(world.Now) + Skew;
 
     /// <summary>Converts a time of this process to the time of the world.</summary>
-    public long ToWorld(long steady) => world.Setup.Drift == 0 ? steady + _born : (long)(steady / _rate) + 1 + _born;
+    public long ToWorld(Instant steady) => world.Setup.Drift == 0 ? steady.Ticks + _born : (long)(steady.Ticks / _rate) + 1 + _born;
 
     /// <summary>Starts the clock of a new process.</summary>
     public void Begin() => _born = world.Now;

@@ -12,7 +12,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
     private readonly Queue<Action<RegisterNode>> _held = [];
     private readonly HashSet<ulong> _generations = [];
     private AgreementOutbox _outbox = new();
-    private long _tickAt = long.MaxValue;
+    private Instant _tickAt = Instant.Never;
     private bool _isFounding;
     private bool _hasVoted;
     private bool _hasStorage;
@@ -84,7 +84,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         }
 
         _outbox = new AgreementOutbox();
-        _tickAt = long.MaxValue;
+        _tickAt = Instant.Never;
         _isFounding = false;
         _hasStorage = true;
         Engine = new AgreementEngine(Setup(isFirst), Port.Acceptor, _outbox, Port.Handle);
@@ -158,7 +158,7 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
     });
 
     /// <summary>Calls the engine, and processes its outbox.</summary>
-    public void Call(Action<AgreementEngine, long> call)
+    public void Call(Action<AgreementEngine, Instant> call)
     {
         var (wasLeading, epoch, wasFounding) = (Proposer.IsLeading, Proposer.Register.Epoch, _isFounding);
         call(Engine, Clock.Now);
@@ -363,11 +363,11 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         }
     }
 
-    private void OnTick(long at)
+    private void OnTick(Instant at)
     {
         if (at == _tickAt)
         {
-            _tickAt = long.MaxValue;
+            _tickAt = Instant.Never;
         }
 
         Call((engine, now) => engine.OnTick(now));

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
@@ -8,7 +9,7 @@ namespace Gossip.Tests.Agreement;
 public sealed class BootstrapByNumberTests
 {
     private static readonly BootstrapTiming Timing = new();
-    private long _now = TimeSpan.FromHours(1).Ticks;
+    private Instant _now = Instant.Zero + TimeSpan.FromHours(1);
 
     [Fact]
     public void Bootstrap_starts_when_the_expected_number_of_nodes_is_present()
@@ -18,7 +19,7 @@ public sealed class BootstrapByNumberTests
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2)));
         Assert.Contains("3 of 5 initial nodes are present, and 4 are needed. Start the missing nodes: 2 of at most 5 nodes", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
-        _now += Timing.MissingNodesTimeout.Ticks;
+        _now += Timing.MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
         Assert.Equal(5, founding.List!.Entries.Length);
     }
@@ -30,7 +31,7 @@ public sealed class BootstrapByNumberTests
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5))]));
         Assert.Contains("127.0.0.1:7001 expects 3 of 5 nodes, but this node expects 2 of 3", founding.WaitReason, StringComparison.Ordinal);
-        _now += Timing.MissingNodesTimeout.Ticks;
+        _now += Timing.MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5)), Peer(2, Expected(2, 3))])); // two majorities of different numbers need not have a node in common
     }
 
@@ -80,7 +81,7 @@ public sealed class BootstrapByNumberTests
         var founding = Of(Founder(0, Expected(2, 3), isDurable: false));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(2, 3), 1)));
-        _now += Timing.MissingNodesTimeout.Ticks;
+        _now += Timing.MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(2, 3), 1)));
     }
 

@@ -9,7 +9,7 @@ public sealed class BootstrapTests
 {
     private static readonly BootstrapTiming Timing = new();
     private static readonly HistoryId Other = new(new Guid(9, 9, 9, 9, 9, 9, 9, 9, 9, 9, 9), Guid.Empty, 0);
-    private long _now = TimeSpan.FromHours(1).Ticks;
+    private Instant _now = Instant.Zero + TimeSpan.FromHours(1);
 
     [Fact]
     public void Bootstrap_needs_a_majority_of_the_listed_nodes()
@@ -19,7 +19,7 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Wait, Look(founding));
         Assert.Contains("1 of 3 initial nodes are present, and 2 are needed. Start the missing nodes: 127.0.0.1:7001, 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
-        _now += Timing.MissingNodesTimeout.Ticks;
+        _now += Timing.MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(3))));
         Assert.Equal(BootstrapStep.Create, Look(founding, isBound: true, Peer(1, Listed(3))));
     }
@@ -32,9 +32,9 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
         Assert.Contains("missing nodes: 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
 
-        _now += Timing.MissingNodesTimeout.Ticks - 1;
+        _now += Timing.MissingNodesTimeout - TimeSpan.FromTicks(1);
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
-        _now++;
+        _now += TimeSpan.FromTicks(1);
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(3))));
     }
 
@@ -48,7 +48,7 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Bind, Look(remembering, isBound: false, Peer(1, Listed(2))));
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(2))));
         Assert.Contains("know a table from before its restart", founding.WaitReason, StringComparison.Ordinal);
-        _now += Timing.VolatileStartDelay.Ticks;
+        _now += Timing.VolatileStartDelay;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(2))));
     }
 
@@ -57,9 +57,9 @@ public sealed class BootstrapTests
     {
         var founding = Of(Founder(0, Listed(3), isDurable: false));
         Look(founding, isBound: false, Peer(1, Listed(3)));
-        _now += Timing.MissingNodesTimeout.Ticks - 1;
+        _now += Timing.MissingNodesTimeout - TimeSpan.FromTicks(1);
         Look(founding);
-        _now++;
+        _now += TimeSpan.FromTicks(1);
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
     }
@@ -91,7 +91,7 @@ public sealed class BootstrapTests
         AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never)).Knows(Other)];
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: true, peers));
-        _now += TimeSpan.FromHours(1).Ticks;
+        _now += TimeSpan.FromHours(1);
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: true, peers));
         Assert.Contains("127.0.0.1:7005 knows an existing table", founding.WaitReason, StringComparison.Ordinal);
     }
@@ -103,7 +103,7 @@ public sealed class BootstrapTests
         AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never, offersSeat: false)).Knows(Other)];
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
-        _now += Timing.ObserverDelay.Ticks;
+        _now += Timing.ObserverDelay;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, peers));
     }
 
@@ -113,13 +113,13 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3)));
         AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never, offersSeat: false)).Knows(Other)];
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
-        _now += Timing.ObserverDelay.Ticks;
+        _now += Timing.ObserverDelay;
 
         founding.OnCalled(_now, Peer(6, Listed(3)).Address);
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
         Assert.Contains("127.0.0.1:7006 has a table", founding.WaitReason, StringComparison.Ordinal);
-        _now += Timing.MissingNodesTimeout.Ticks;
+        _now += Timing.MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, peers));
     }
 
@@ -130,7 +130,7 @@ public sealed class BootstrapTests
         AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Silent(5)];
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
-        _now += Timing.NoticeTimeout.Ticks;
+        _now += Timing.NoticeTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, peers));
     }
 
@@ -141,7 +141,7 @@ public sealed class BootstrapTests
         var last = Of(Founder(2, Listed(3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(last, isBound: true, peers));
-        _now += Timing.Stagger.Ticks * 2;
+        _now += Timing.Stagger * 2;
         Assert.Equal(BootstrapStep.Create, Look(last, isBound: true, peers));
     }
 
@@ -174,7 +174,7 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Wait, Look(second, isBound: false, Peer(0, plan)));
         Assert.Contains("127.0.0.1:7000 is creating the table", second.WaitReason, StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(second));
-        _now += Timing.DeveloperTimeout.Ticks;
+        _now += Timing.DeveloperTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(second));
 
         var at = NodeEndpoint.From(System.Net.IPAddress.Loopback, GossipAddress.DefaultPort);

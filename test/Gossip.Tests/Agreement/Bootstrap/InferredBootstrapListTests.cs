@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
@@ -9,7 +10,7 @@ namespace Gossip.Tests.Agreement;
 public sealed class InferredBootstrapListTests
 {
     private static readonly BootstrapTiming Timing = new();
-    private long _now = TimeSpan.FromHours(1).Ticks;
+    private Instant _now = Instant.Zero + TimeSpan.FromHours(1);
 
     [Fact]
     public void Bootstrap_needs_all_nodes_that_the_seeds_name()
@@ -17,7 +18,7 @@ public sealed class InferredBootstrapListTests
         var founding = Of(0, 1, 2);
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2)));
-        _now += 10 * Timing.MissingNodesTimeout.Ticks; // a majority is never enough: the third node may have another list
+        _now += 10 * Timing.MissingNodesTimeout; // a majority is never enough: the third node may have another list
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2)));
         Assert.Contains("the first table needs all nodes listed in Seeds, and 127.0.0.1:7002 cannot be reached yet", founding.WaitReason, StringComparison.Ordinal);
         Assert.Equal(-1, founding.OwnIndex);

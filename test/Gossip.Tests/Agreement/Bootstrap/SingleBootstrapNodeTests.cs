@@ -11,12 +11,12 @@ public sealed class SingleBootstrapNodeTests
 {
     private const string Seed = "127.0.0.1:2";
     private const string Name = "seed.example:7";
-    private static readonly long Wait = new BootstrapTiming().MissingNodesTimeout.Ticks;
-    private static readonly long Step = TimeSpan.FromMilliseconds(100).Ticks;
+    private static readonly TimeSpan Wait = new BootstrapTiming().MissingNodesTimeout;
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
     private static readonly HistoryId Theirs = new(AgreementCluster.Incarnation, Guid.Empty, 0);
     private static readonly Guid Seeds = AgreementCluster.Id(2).ReplicaId;
     private readonly AgreementOutbox _outbox = new();
-    private long _now = 1;
+    private Instant _now = new(1);
 
     [Theory]
     [InlineData(false)]
@@ -25,7 +25,7 @@ public sealed class SingleBootstrapNodeTests
     public void Node_without_other_seeds_or_with_a_disk_bootstraps_at_once(bool isDurable, params string[] seeds)
     {
         var engine = Start(isDurable, seeds);
-        Pass(engine, TimeSpan.FromSeconds(1).Ticks);
+        Pass(engine, TimeSpan.FromSeconds(1));
         Assert.Equal(1, engine.Configuration?.Epoch);
     }
 
@@ -37,7 +37,7 @@ public sealed class SingleBootstrapNodeTests
         Assert.Null(engine.Configuration);
         Assert.Contains($"{Seed}, {Name}", engine.Diagnosis.DescribeUnavailability(_now), StringComparison.Ordinal);
 
-        Pass(engine, TimeSpan.FromSeconds(1).Ticks);
+        Pass(engine, TimeSpan.FromSeconds(1));
         Assert.Equal(1, engine.Configuration?.Epoch);
     }
 
@@ -68,7 +68,7 @@ public sealed class SingleBootstrapNodeTests
         var engine = Start(isDurable: false, Seed);
         Pass(engine, Wait / 4);
         engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds })]);
-        Pass(engine, TimeSpan.FromSeconds(1).Ticks);
+        Pass(engine, TimeSpan.FromSeconds(1));
         Assert.Equal(1, engine.Configuration?.Epoch);
     }
 
@@ -97,7 +97,7 @@ public sealed class SingleBootstrapNodeTests
     }
 
     /// <summary>Lets time pass, in which the node talks to itself.</summary>
-    private void Pass(AgreementEngine engine, long time)
+    private void Pass(AgreementEngine engine, TimeSpan time)
     {
         for (var end = _now + time; _now < end; _now += Step)
         {

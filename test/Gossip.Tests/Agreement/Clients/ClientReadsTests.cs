@@ -8,14 +8,14 @@ namespace Gossip.Tests.Agreement;
 public sealed class ClientReadsTests
 {
     private static readonly ClientTiming Timing = new();
-    private static readonly long Deadline = TimeSpan.FromSeconds(30).Ticks;
+    private static readonly Instant Deadline = Instant.Zero + TimeSpan.FromSeconds(30);
 
     private readonly AgreementCluster _cluster = new(acceptors: 4, seats: 3);
     private readonly ClientOutbox _outbox = new();
     private readonly RegisterClient _client;
     private readonly Proposer _writer;
     private ulong _written;
-    private long _now;
+    private Instant _now;
 
     public ClientReadsTests()
     {
@@ -46,7 +46,7 @@ public sealed class ClientReadsTests
         Write("c");
         Hear(second);
         Assert.Equal(["2=a b c", "3=a b c"], Results());
-        Assert.Equal(long.MaxValue, _client.NextDeadline);
+        Assert.Equal(Instant.Never, _client.NextDeadline);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class ClientReadsTests
         var wait = Timing.Timeout;
         for (var i = 0; i < 6; i++)
         {
-            Assert.Equal(wait.Ticks, _client.NextDeadline - _now);
+            Assert.Equal(wait, _client.NextDeadline - _now);
             Assert.Equal(3, Take().Count);
             Tick();
             wait = TimeSpan.FromTicks(Math.Min(wait.Ticks * 2, Timing.TimeoutMax.Ticks));
@@ -115,7 +115,7 @@ public sealed class ClientReadsTests
         var result = Assert.Single(_outbox.Results);
         Assert.Equal(ClientStatus.NotSent, result.Status);
         Assert.Equal([_cluster.Ids[0], _cluster.Ids[2]], result.SilentAcceptors!.Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
-        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
+        Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class ClientReadsTests
         }
 
         Assert.Equal(["1=a b"], Results());
-        Assert.Equal(0, _now);
+        Assert.Equal(Instant.Zero, _now);
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class ClientReadsTests
 
         Hear(Take());
         Assert.StartsWith("2=v", Assert.Single(Results()), StringComparison.Ordinal);
-        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
+        Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]
@@ -230,7 +230,7 @@ public sealed class ClientReadsTests
         var (to, proposal) = TakeProposal();
         _client.OnAnswer(_now, to, Propose(proposal));
         Assert.StartsWith("1=v", Assert.Single(Results()), StringComparison.Ordinal);
-        Assert.Equal(0, _now);
+        Assert.Equal(Instant.Zero, _now);
     }
 
     [Fact]
@@ -246,7 +246,7 @@ public sealed class ClientReadsTests
         }
 
         Assert.Equal(["1=a"], Results());
-        Assert.Equal(0, _now);
+        Assert.Equal(Instant.Zero, _now);
     }
 
     /// <summary>Found with seed 5068: the proposer that opened the epoch died early, and all users only read, so no node opened it for the other voters.</summary>
@@ -267,7 +267,7 @@ public sealed class ClientReadsTests
     {
         Write("a");
         _cluster.Loses = request => request is Install;
-        _writer.TryReconfigure(0, _cluster.Ids[1..]);
+        _writer.TryReconfigure(Instant.Zero, _cluster.Ids[1..]);
         _cluster.Run();
         _client.Read(_now, 1, Deadline);
         Hear(Take());
@@ -286,7 +286,7 @@ public sealed class ClientReadsTests
         Write("a");
         _client.Read(_now, 1, Deadline);
         var look = Take();
-        _writer.TryReconfigure(0, _cluster.Ids[1..]);
+        _writer.TryReconfigure(Instant.Zero, _cluster.Ids[1..]);
         _cluster.Run();
         Hear(look);
         Assert.Equal(2, _client.Register.Epoch);

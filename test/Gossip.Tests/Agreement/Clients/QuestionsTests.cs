@@ -8,7 +8,7 @@ namespace Gossip.Tests.Agreement;
 /// <summary>Reads with questions, from real acceptors. The answer to a question is its text and the whole state.</summary>
 public sealed class QuestionsTests
 {
-    private static readonly long Deadline = TimeSpan.FromSeconds(30).Ticks;
+    private static readonly Instant Deadline = Instant.Zero + TimeSpan.FromSeconds(30);
 
     private readonly AgreementCluster _cluster = new(acceptors: 4, seats: 3);
     private readonly ClientOutbox _outbox = new();
@@ -55,7 +55,7 @@ public sealed class QuestionsTests
         handler.Submit(_cluster.Now, Assert.Single(_outbox.Proposals).Proposal);
         _cluster.Run();
         var answer = handler.CreateAnswer(Assert.Single(_cluster.Settled));
-        _client.OnAnswer(0, _cluster.Ids[0].Node, answer);
+        _client.OnAnswer(Instant.Zero, _cluster.Ids[0].Node, answer);
 
         Assert.Null(answer.Delta);
         Assert.Equal(["1 a b b"], Results());
@@ -66,11 +66,11 @@ public sealed class QuestionsTests
     {
         Write("a");
         Read(1);
-        Read(2, deadline: 1);
+        Read(2, deadline: new Instant(1));
         Read(3);
         Read(4);
         Hear(Take());
-        _client.OnTick(1);
+        _client.OnTick(new Instant(1));
         _outbox.Results.Clear();
 
         Hear(Take(), answers: 2);
@@ -84,12 +84,12 @@ public sealed class QuestionsTests
     {
         Write("a");
         Read(1);
-        Take().ForEach(query => _client.OnReply(0, Reply(query)));
+        Take().ForEach(query => _client.OnReply(Instant.Zero, Reply(query)));
         _client.TrimKnown(isStandby: false);
         Write("b");
         Read(2);
         var replies = Take().ConvertAll(Reply);
-        replies.ForEach(reply => _client.OnReply(0, reply));
+        replies.ForEach(reply => _client.OnReply(Instant.Zero, reply));
 
         Assert.Equal(["a", "a b"], _outbox.Results.Select(static result => AgreementCluster.Text(result.Value)));
         Assert.All(replies, static reply => Assert.Null(reply.Delta?.Full));
@@ -129,7 +129,7 @@ public sealed class QuestionsTests
     {
         var node = new LonelyEngine(3, hasSeat: false);
         node.Hears(LonelyEngine.Here(0, tells: LonelyEngine.Seats));
-        node.Engine.Change(node.Now, ticket: 1, new byte[1], node.Now + Deadline);
+        node.Engine.Change(node.Now, ticket: 1, new byte[1], node.Now + (Deadline - Instant.Zero));
         var (to, proposal) = Assert.Single(node.Outbox.Proposals);
 
         node.Engine.OnAnswer(node.Now, to, new ProposalAnswer(proposal.Change.Id, Verdict.Decided) { Height = 77 });
@@ -140,13 +140,13 @@ public sealed class QuestionsTests
     private RegisterClient CreateClient(int acceptor)
     {
         var client = new RegisterClient(new NodeInstance(_cluster.Ids[acceptor].Node, 1), new ClientTiming(), new SeededRandom(5), _outbox, _cluster[acceptor]);
-        client.Follow(0, _cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration);
+        client.Follow(Instant.Zero, _cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration);
         return client;
     }
 
     private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, AgreementCluster.Change(10, ++_written, text)).Verdict);
 
-    private void Read(long ticket, long? deadline = null) => _client.Read(0, ticket, deadline ?? Deadline, new Text($"{ticket}"));
+    private void Read(long ticket, Instant? deadline = null) => _client.Read(Instant.Zero, ticket, deadline ?? Deadline, new Text($"{ticket}"));
 
     private List<Query> Take()
     {
@@ -165,8 +165,8 @@ public sealed class QuestionsTests
     {
         foreach (var query in queries)
         {
-            var findings = query.Questions?.Answer(0, new Echo(), _cluster[_cluster.Ids.IndexOf(query.To)].Value!);
-            _client.OnReply(0, findings is null ? Reply(query) : Reply(query) with { Delta = null, Findings = findings with { Answers = [.. findings.Answers.Take(answers)] } });
+            var findings = query.Questions?.Answer(Instant.Zero, new Echo(), _cluster[_cluster.Ids.IndexOf(query.To)].Value!);
+            _client.OnReply(Instant.Zero, findings is null ? Reply(query) : Reply(query) with { Delta = null, Findings = findings with { Answers = [.. findings.Answers.Take(answers)] } });
             _client.TrimKnown(isStandby: false);
         }
     }
@@ -185,7 +185,7 @@ public sealed class QuestionsTests
 
     private sealed class Echo : IAnswerer
     {
-        public byte[] Answer(long now, RegisterValue value, ReadOnlySpan<byte> question) =>
+        public byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question) =>
             [.. question, .. Encoding.UTF8.GetBytes($" {AgreementCluster.Text(value)}")];
     }
 }

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Agreement;
@@ -51,7 +52,7 @@ public sealed class QuorumReadTests
         var proposer = _cluster.Proposer(10);
         _cluster.Submit(proposer, AgreementCluster.Change(10, 1, "a"));
         _cluster.Loses = request => request is Install;
-        proposer.TryReconfigure(0, _cluster.Ids[..1]);
+        proposer.TryReconfigure(Instant.Zero, _cluster.Ids[..1]);
         _cluster.Run();
 
         Assert.Equal((ReadStatus.Moved, "a"), Read(null, nearest: 0, 0, 1));

@@ -12,13 +12,13 @@ public sealed class ReadBackoffTests
 
     private readonly ClientOutbox _outbox = new();
     private readonly RegisterClient _client;
-    private long _now;
+    private Instant _now;
 
     public ReadBackoffTests()
     {
         _client = new RegisterClient(AgreementCluster.Life(9), new ClientTiming(), new SeededRandom(5), _outbox);
         _client.Follow(_now, new RegisterId(AgreementCluster.Incarnation, 1), Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => AgreementCluster.Id(seat))));
-        _client.Read(_now, 1, TimeSpan.FromSeconds(30).Ticks);
+        _client.Read(_now, 1, Instant.Zero + TimeSpan.FromSeconds(30));
     }
 
     [Fact]
@@ -51,14 +51,14 @@ public sealed class ReadBackoffTests
     {
         Run(seconds: 2.5, isHeard: true);
 
-        Assert.InRange(TimeSpan.FromTicks(_client.NextDeadline - _now).TotalSeconds, 1.5, 2);
+        Assert.InRange((_client.NextDeadline - _now).TotalSeconds, 1.5, 2);
     }
 
     private void Run(double seconds, bool isHeard)
     {
-        while (_now < TimeSpan.FromSeconds(seconds).Ticks)
+        while (_now < Instant.Zero + TimeSpan.FromSeconds(seconds))
         {
-            _now += TimeSpan.FromMilliseconds(50).Ticks;
+            _now += TimeSpan.FromMilliseconds(50);
             if (isHeard)
             {
                 _client.OnHeartbeatReply(_now, Voter, Reply);

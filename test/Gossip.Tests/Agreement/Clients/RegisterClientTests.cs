@@ -10,12 +10,12 @@ public sealed class RegisterClientTests
 {
     private static readonly ClientTiming Timing = new();
     private static readonly NodeInstance Self = AgreementCluster.Life(9);
-    private static readonly long Deadline = TimeSpan.FromSeconds(30).Ticks;
+    private static readonly Instant Deadline = Instant.Zero + TimeSpan.FromSeconds(30);
     private static readonly NodeId A = new(1), B = new(2), C = new(3);
 
     private readonly ClientOutbox _outbox = new();
     private RegisterClient _client;
-    private long _now;
+    private Instant _now;
 
     public RegisterClientTests() => _client = new RegisterClient(Self, Timing, new SeededRandom(5), _outbox);
 
@@ -29,7 +29,7 @@ public sealed class RegisterClientTests
         Answer(A, sent, Verdict.Decided, "yes");
         var result = Assert.Single(_outbox.Results);
         Assert.Equal((7, ClientStatus.Done, "yes"), (result.Ticket, result.Status, Encoding.ASCII.GetString(result.Result.Span)));
-        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
+        Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
 
         Answer(A, sent, Verdict.Decided, "no");
         Assert.Single(_outbox.Results);
@@ -40,14 +40,15 @@ public sealed class RegisterClientTests
     {
         Follow();
         var sent = Enumerable.Range(1, PendingChanges.MaxInFlight).Select(ticket => Change(ticket)).ToList();
-        _client.Change(_now, 1001, "late"u8.ToArray(), _now + 1);
+        _client.Change(_now, 1001, "late"u8.ToArray(), _now + TimeSpan.FromTicks(1));
         _client.Change(_now, 1002, "first"u8.ToArray(), Deadline);
         _client.Change(_now, 1003, "second"u8.ToArray(), Deadline);
         Assert.Empty(_outbox.Proposals);
 
         _client.Change(_now, 1004, "urgent"u8.ToArray(), Deadline, isUrgent: true);
         Answer(A, TakeOne(), Verdict.Decided);
-        _client.OnTick(++_now);
+        _now += TimeSpan.FromTicks(1);
+        _client.OnTick(_now);
         Answer(A, sent[0], Verdict.Decided);
         Assert.Equal("first"u8, TakeOne().Proposal.Change.Body.Span);
 
@@ -143,7 +144,7 @@ public sealed class RegisterClientTests
         }
 
         Assert.InRange(hops, 2, 5);
-        Assert.True(_client.NextDeadline >= _now + Timing.BusyDelay.Ticks);
+        Assert.True(_client.NextDeadline >= _now + Timing.BusyDelay);
         sent = TickOne();
         Assert.Equal((true, id), (sent.Proposal.TakeOver, sent.Proposal.Change.Id)); // another node has to take over
     }
@@ -212,9 +213,9 @@ public sealed class RegisterClientTests
     public void Takeover_leaves_a_short_call_the_time_to_succeed(int callMs, int timeoutMs)
     {
         Follow();
-        _client.Change(_now, 1, new byte[1], TimeSpan.FromMilliseconds(callMs).Ticks);
+        _client.Change(_now, 1, new byte[1], Instant.Zero + TimeSpan.FromMilliseconds(callMs));
 
-        Assert.InRange(TimeSpan.FromTicks(_client.NextDeadline).TotalMilliseconds, timeoutMs, timeoutMs * 1.5);
+        Assert.InRange((_client.NextDeadline - Instant.Zero).TotalMilliseconds, timeoutMs, timeoutMs * 1.5);
     }
 
     [Fact]
@@ -223,11 +224,11 @@ public sealed class RegisterClientTests
         Follow();
         _client.OnUnreachable(_now, A);
         var sent = Change(1);
-        Assert.InRange(_client.NextDeadline, Timing.Timeout.Ticks, Timing.Timeout.Ticks * 3 / 2);
+        Assert.InRange(_client.NextDeadline - Instant.Zero, Timing.Timeout, Timing.Timeout * 1.5);
 
         Answer(A, sent, Verdict.Decided);
         Change(2);
-        Assert.True(_client.NextDeadline >= Timing.TakeoverTimeout.Ticks);
+        Assert.True(_client.NextDeadline >= Instant.Zero + Timing.TakeoverTimeout);
     }
 
     [Theory]
@@ -239,8 +240,8 @@ public sealed class RegisterClientTests
         Follow();
         Change(1);
 
-        _client.OnHeartbeatReply(_now + 2, A, new HeartbeatReply(hasOvertaken, TimeSpan.Zero, held, held) { Tag = 1 });
-        _client.OnHeartbeatReply(_now + 3, A, new HeartbeatReply(hasOvertaken, TimeSpan.Zero, held, held) { Tag = 2 });
+        _client.OnHeartbeatReply(_now + TimeSpan.FromTicks(2), A, new HeartbeatReply(hasOvertaken, TimeSpan.Zero, held, held) { Tag = 1 });
+        _client.OnHeartbeatReply(_now + TimeSpan.FromTicks(3), A, new HeartbeatReply(hasOvertaken, TimeSpan.Zero, held, held) { Tag = 2 });
 
         Assert.Equal(resent, Take().Count);
     }
@@ -255,7 +256,7 @@ public sealed class RegisterClientTests
         var due = _client.NextDeadline;
 
         var reply = new HeartbeatReply(HasOvertaken: true, TimeSpan.FromMilliseconds(stalledMs), 1, 1);
-        _client.OnHeartbeatReply(TimeSpan.FromMilliseconds(500).Ticks, A, reply);
+        _client.OnHeartbeatReply(Instant.Zero + TimeSpan.FromMilliseconds(500), A, reply);
 
         Assert.Equal(isPostponed, _client.NextDeadline > due);
     }
@@ -269,7 +270,7 @@ public sealed class RegisterClientTests
         foreach (var milliseconds in new[] { 600, 600, 600, 1200, 2000, 2000, 2000, 2000 })
         {
             var wait = TimeSpan.FromMilliseconds(milliseconds);
-            Assert.InRange(_client.NextDeadline - _now, wait.Ticks, wait.Ticks * 3 / 2);
+            Assert.InRange(_client.NextDeadline - _now, wait, TimeSpan.FromTicks(wait.Ticks * 3 / 2));
             var next = TickOne();
             Assert.Equal((sent.Proposal.Change.Id, true), (next.Proposal.Change.Id, next.Proposal.TakeOver));
             asked.Add(next.To);
@@ -284,7 +285,7 @@ public sealed class RegisterClientTests
         Follow();
         var slow = Change(1);
         var other = Change(2);
-        _now++;
+        _now += TimeSpan.FromTicks(1);
         Answer(A, other, Verdict.Decided);
 
         var again = TickOne();
@@ -313,7 +314,7 @@ public sealed class RegisterClientTests
         }
         while (!again.Any(static asked => asked.Proposal.TakeOver));
 
-        Assert.InRange(TimeSpan.FromTicks(_now - start), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4));
+        Assert.InRange(_now - start, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4));
     }
 
     [Fact]
@@ -326,7 +327,7 @@ public sealed class RegisterClientTests
 
         Assert.Equal(ClientStatus.Unknown, Assert.Single(_outbox.Results).Status);
         Assert.Empty(Take());
-        Assert.Equal(long.MaxValue, _client.NextDeadline);
+        Assert.Equal(Instant.Never, _client.NextDeadline);
     }
 
     [Fact]
@@ -349,10 +350,10 @@ public sealed class RegisterClientTests
         var sent = Change(1);
         Answer(A, sent, Verdict.Busy);
         Assert.Empty(Take());
-        Assert.InRange(_client.NextDeadline - _now, Timing.BusyDelay.Ticks, 2 * Timing.BusyDelay.Ticks);
+        Assert.InRange(_client.NextDeadline - _now, Timing.BusyDelay, 2 * Timing.BusyDelay);
         var again = TickOne();
         Assert.Equal((A, false, sent.Proposal.Change.Id), (again.To, again.Proposal.TakeOver, again.Proposal.Change.Id));
-        Assert.InRange(_client.NextDeadline - _now, Timing.TakeoverTimeout.Ticks, Timing.TakeoverTimeout.Ticks * 3 / 2); // it answered
+        Assert.InRange(_client.NextDeadline - _now, Timing.TakeoverTimeout, TimeSpan.FromTicks(Timing.TakeoverTimeout.Ticks * 3 / 2)); // it answered
     }
 
     [Fact]
@@ -372,7 +373,7 @@ public sealed class RegisterClientTests
         Answer(A, Change(1), Verdict.Stale);
 
         Assert.Equal(ClientStatus.Unknown, Assert.Single(_outbox.Results).Status);
-        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
+        Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]
@@ -417,14 +418,14 @@ public sealed class RegisterClientTests
     {
         var second = TimeSpan.FromSeconds(1).Ticks;
 
-        Assert.Equal(FindRetryTime(second, isUrgent: false), FindRetryTime(2 * second, isUrgent: true));
-        Assert.NotEqual(FindRetryTime(second, isUrgent: false), FindRetryTime(2 * second, isUrgent: false));
+        Assert.Equal(FindRetryTime(new Instant(second), isUrgent: false), FindRetryTime(new Instant(2 * second), isUrgent: true));
+        Assert.NotEqual(FindRetryTime(new Instant(second), isUrgent: false), FindRetryTime(new Instant(2 * second), isUrgent: false));
 
-        static long FindRetryTime(long deadline, bool isUrgent)
+        static Instant FindRetryTime(Instant deadline, bool isUrgent)
         {
             var test = new RegisterClientTests();
             test.Follow();
-            test._client.Change(0, 1, new byte[1], deadline, isUrgent);
+            test._client.Change(Instant.Zero, 1, new byte[1], deadline, isUrgent);
             return test._client.NextDeadline;
         }
     }
@@ -438,7 +439,7 @@ public sealed class RegisterClientTests
         _client.Stop();
 
         Assert.Equal([(1, ClientStatus.Abandoned), (2, ClientStatus.Stopped)], _outbox.Results.Select(result => (result.Ticket, result.Status)));
-        Assert.Equal((0, long.MaxValue), (_client.WaitingCount, _client.NextDeadline));
+        Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]

@@ -11,18 +11,18 @@ public sealed class TakeoversTests : IClientNetwork
 
     private readonly ClientOutbox _outbox = new();
     private readonly RegisterClient _client;
-    private long _now;
+    private Instant _now;
     private ulong _round;
 
     public TakeoversTests()
     {
         _client = new RegisterClient(AgreementCluster.Life(9), new ClientTiming(), new SeededRandom(5), _outbox, network: this);
         _client.Follow(_now, new RegisterId(AgreementCluster.Incarnation, 1), Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => AgreementCluster.Id(seat))));
-        _client.Change(_now, 1, new byte[1], TimeSpan.FromSeconds(30).Ticks);
-        _client.Change(_now, 2, new byte[1], TimeSpan.FromSeconds(30).Ticks);
+        _client.Change(_now, 1, new byte[1], Instant.Zero + TimeSpan.FromSeconds(30));
+        _client.Change(_now, 2, new byte[1], Instant.Zero + TimeSpan.FromSeconds(30));
     }
 
-    private double Seconds => TimeSpan.FromTicks(_now).TotalSeconds;
+    private double Seconds => (_now - Instant.Zero).TotalSeconds;
 
     private List<NodeId> Asked => [.. _outbox.Proposals.Where(static sent => sent.Proposal.TakeOver).Select(static sent => sent.To)];
 
@@ -86,7 +86,8 @@ public sealed class TakeoversTests : IClientNetwork
         _client.OnUnreachable(_now, A, hasOnlyClosed: true);
         _client.OnUnreachable(_now, A, hasOnlyClosed: true);
         AnswerPolls([B, C]);
-        _client.OnHeartbeatReply(++_now, A, new HeartbeatReply(HasOvertaken: false, TimeSpan.Zero, 1, 2));
+        _now += TimeSpan.FromTicks(1);
+        _client.OnHeartbeatReply(_now, A, new HeartbeatReply(HasOvertaken: false, TimeSpan.Zero, 1, 2));
         Run(seconds: 0.5, heard: [B, C]);
 
         Assert.Empty(Asked);
@@ -103,10 +104,10 @@ public sealed class TakeoversTests : IClientNetwork
     /// <summary>Lets time pass, until a voter is asked to take over.</summary>
     private void Run(double seconds, NodeId[] heard, bool roundsGoOn = false)
     {
-        var end = _now + TimeSpan.FromSeconds(seconds).Ticks;
+        var end = _now + TimeSpan.FromSeconds(seconds);
         while (Asked.Count == 0 && _client.NextDeadline <= end)
         {
-            _now = Math.Max(_now, _client.NextDeadline);
+            _now = Instant.Max(_now, _client.NextDeadline);
             _round += roundsGoOn ? 1UL : 0;
             _client.OnTick(_now);
             AnswerPolls(heard);

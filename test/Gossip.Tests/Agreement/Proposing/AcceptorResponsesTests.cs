@@ -33,23 +33,23 @@ public sealed class AcceptorResponsesTests
     public void Silence_of_nodes_that_cannot_vote_is_forgotten()
     {
         var configuration = Configuration.Of(1, [AgreementCluster.Id(2), AgreementCluster.Id(3)]);
-        _engine.OnPeers(1, [Peer(2, configuration), Peer(4)]);
+        _engine.OnPeers(new Instant(1), [Peer(2, configuration), Peer(4)]);
         for (var node = 2; node < 100; node++)
         {
-            Attendance.OnRequest(AgreementCluster.Id(node), 1);
+            Attendance.OnRequest(AgreementCluster.Id(node), new Instant(1));
         }
 
-        _engine.OnPeers(2, [Peer(2, configuration), Peer(4)]);
+        _engine.OnPeers(new Instant(2), [Peer(2, configuration), Peer(4)]);
         Assert.Equal(3, Attendance.Count); // two voters and one candidate
         Assert.True(IsSilent(3) && IsSilent(4));
 
-        _engine.OnPeers(3, [Peer(2, Configuration.Of(2, [AgreementCluster.Id(2)])), Peer(4)]);
+        _engine.OnPeers(new Instant(3), [Peer(2, Configuration.Of(2, [AgreementCluster.Id(2)])), Peer(4)]);
         Assert.Equal(2, Attendance.Count);
-        _engine.OnPeers(4, [Peer(2)]);
+        _engine.OnPeers(new Instant(4), [Peer(2)]);
         Assert.Equal(1, Attendance.Count);
     }
 
-    private bool IsSilent(int node) => Attendance.IsSilent(AgreementCluster.Id(node), 1 + TimeSpan.FromSeconds(1).Ticks, TimeSpan.FromSeconds(1));
+    private bool IsSilent(int node) => Attendance.IsSilent(AgreementCluster.Id(node), new Instant(1) + TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
 
     private static AgreementPeer Peer(int node, Configuration? configuration = null) => new(
         AgreementCluster.Id(node).Node,

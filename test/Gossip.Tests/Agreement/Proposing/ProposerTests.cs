@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Agreement.Proposing;
@@ -86,7 +87,7 @@ public sealed class ProposerTests
         }
 
         Assert.Equal("a b c", AgreementCluster.Text(_cluster.Settled[^1].Value));
-        Assert.Equal(0, _cluster.Now);
+        Assert.Equal(Instant.Zero, _cluster.Now);
     }
 
     [Fact]
@@ -105,7 +106,7 @@ public sealed class ProposerTests
         _cluster.Run();
 
         Assert.Equal(Verdict.NotLeader, _cluster.Settled[^1].Verdict);
-        Assert.Equal(0, _cluster.Now);
+        Assert.Equal(Instant.Zero, _cluster.Now);
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class AgreementPumpTests
         pump.Start();
         pump.Post((engine, now) =>
         {
-            engine.Change(now, 1, new byte[1], now + Call.Ticks);
+            engine.Change(now, 1, new byte[1], now + Call);
             clock.FiresAtOnce = true;
         });
         Assert.Equal(ClientStatus.NotSent, (await ended.Task.InTime()).Status);

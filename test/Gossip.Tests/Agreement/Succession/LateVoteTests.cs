@@ -37,7 +37,7 @@ public sealed class LateVoteTests
         Assert.True(cluster[0].Engine.HistoryId.Succeeds(lost));
 
         var back = cluster.Start(1, Listed(3), isDurable: true);
-        back.GossipAt = cluster.Now + TimeSpan.FromSeconds(2).Ticks; // it reads before it hears of the successor
+        back.GossipAt = cluster.Now + TimeSpan.FromSeconds(2); // it reads before it hears of the successor
         back.Engine.OnRequest(cluster.Now, cluster[0].Setup.Self, late);
         Assert.Equal((late.Ballot, late.Delta.After), Vote(1));
         var read = cluster.BeginRead(1, seconds: 10);

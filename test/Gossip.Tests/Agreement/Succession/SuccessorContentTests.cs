@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
@@ -92,7 +93,7 @@ public sealed class SuccessorContentTests
         search.OnReply(later);
         Assert.Same(later, Update());
 
-        RegisterCopy? Update() => search.Update(TimeSpan.FromHours(++hours).Ticks, [slow], [], fetch: true);
+        RegisterCopy? Update() => search.Update(Instant.Zero + TimeSpan.FromHours(++hours), [slow], [], fetch: true);
     }
 
     private static RegisterCopy Tells(int node, Ballot ballot, long revision) =>
@@ -102,8 +103,8 @@ public sealed class SuccessorContentTests
     {
         var search = new RegisterCopySearch(LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), own);
         AgreementPeer[] peers = [LonelyEngine.Here(2), LonelyEngine.Here(3)];
-        Assert.Null(search.Update(0, peers, [], fetch: true));
+        Assert.Null(search.Update(Instant.Zero, peers, [], fetch: true));
         Assert.True(search.OnReply(other));
-        return search.Update(1, peers, [], fetch: true);
+        return search.Update(new Instant(1), peers, [], fetch: true);
     }
 }

@@ -163,7 +163,7 @@ public sealed class SuccessorFollowerTests
 
     private void Recover(int node)
     {
-        _cluster[node].Engine.Recover(_cluster.Now, _cluster.Now);
+        _cluster[node].Engine.Recover(_cluster.Now, _cluster.Now.Ticks);
         _cluster.CarryOut(_cluster[node]);
         _cluster.Run(5);
         Assert.Null(_cluster.Surveys[^1].Refusal);

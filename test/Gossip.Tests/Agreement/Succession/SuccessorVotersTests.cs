@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
@@ -10,7 +11,7 @@ namespace Gossip.Tests.Agreement.Succession;
 public sealed class SuccessorVotersTests
 {
     private static readonly BootstrapList Successors = BootstrapList.Of(Cluster, Endpoints[..3], LonelyEngine.HistoryId.Incarnation);
-    private long _now = TimeSpan.FromHours(1).Ticks;
+    private Instant _now = Instant.Zero + TimeSpan.FromHours(1);
 
     /// <summary>The seeds were changed when all nodes restarted: 0 and 2 had [0, 1, 2], and 1 and 3 had [0, 1, 3]. Each list has its majority.</summary>
     [Fact]
@@ -60,7 +61,7 @@ public sealed class SuccessorVotersTests
         var voter = Peer(1, Listed(3));
         voter = voter with { Notice = voter.Notice! with { BootstrapList = foundation.List!.Id } };
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.HistoryId)], isBound: false));
-        _now += new BootstrapTiming().MissingNodesTimeout.Ticks;
+        _now += new BootstrapTiming().MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.HistoryId)], isBound: false));
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(5)).Knows(LonelyEngine.HistoryId)], isBound: false));
     }

@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Agreement;
@@ -17,7 +18,7 @@ public sealed class StateTransferTests
     [Fact]
     public void Transfer_resumes_at_the_chunk_that_was_lost()
     {
-        _sender.Offer(0, Earlier);
+        _sender.Offer(Instant.Zero, Earlier);
         var (download, losses) = (Begin(1, Earlier.Position), new Random(1));
         List<long> sent = [];
         while (download.Result is null)
@@ -25,7 +26,7 @@ public sealed class StateTransferTests
             var chunk = Fetch(download.CreateRequest())!;
             sent.Add(chunk.Index);
             Assert.InRange(chunk.Bytes.Length, 0, Timing.ChunkBytes);
-            Assert.True(losses.Next(2) == 0 || download.TryAdd(0, chunk));
+            Assert.True(losses.Next(2) == 0 || download.TryAdd(Instant.Zero, chunk));
         }
 
         Assert.Equal(sent.Order(), sent);
@@ -35,9 +36,9 @@ public sealed class StateTransferTests
     [Fact]
     public void Second_transfer_sends_only_the_difference()
     {
-        _sender.Offer(0, Earlier);
+        _sender.Offer(Instant.Zero, Earlier);
         var first = Run(Begin(1, Earlier.Position));
-        _sender.Offer(0, Later);
+        _sender.Offer(Instant.Zero, Later);
 
         var second = Run(Begin(2, Later.Position, (Earlier.Position, first.Result!)));
 
@@ -48,7 +49,7 @@ public sealed class StateTransferTests
     [Fact]
     public void Sender_without_the_requested_state_sends_its_latest()
     {
-        _sender.Offer(0, Later);
+        _sender.Offer(Instant.Zero, Later);
 
         AssertSame(Later, Run(Begin(1, Earlier.Position)));
     }
@@ -56,9 +57,9 @@ public sealed class StateTransferTests
     [Fact]
     public void Late_request_of_an_earlier_transfer_does_not_end_the_current_one()
     {
-        _sender.Offer(0, Earlier);
+        _sender.Offer(Instant.Zero, Earlier);
         var download = Begin(2, Earlier.Position);
-        Assert.True(download.TryAdd(0, Fetch(download.CreateRequest())!));
+        Assert.True(download.TryAdd(Instant.Zero, Fetch(download.CreateRequest())!));
 
         Assert.Null(Fetch(Begin(1, Earlier.Position).CreateRequest()));
         AssertSame(Earlier, Run(download));
@@ -70,10 +71,10 @@ public sealed class StateTransferTests
         var chunk = new StateChunk(Earlier.Position, Position.None, 0, new byte[1024 * 1024], EndsPiece: false);
         var endless = Begin(1, Earlier.Position);
 
-        Assert.False(Begin(1, Earlier.Position).TryAdd(0, Fetch(endless.CreateRequest())!));
-        Assert.False(Begin(1, Earlier.Position).TryAdd(0, chunk with { Base = Later.Position }));
-        Assert.False(Begin(1, Earlier.Position).TryAdd(0, chunk with { Bytes = default }));
-        Assert.Equal(IRegisterState.MaxPieceBytes / chunk.Bytes.Length, Enumerable.Range(0, 100).TakeWhile(_ => endless.TryAdd(0, chunk)).Count());
+        Assert.False(Begin(1, Earlier.Position).TryAdd(Instant.Zero, Fetch(endless.CreateRequest())!));
+        Assert.False(Begin(1, Earlier.Position).TryAdd(Instant.Zero, chunk with { Base = Later.Position }));
+        Assert.False(Begin(1, Earlier.Position).TryAdd(Instant.Zero, chunk with { Bytes = default }));
+        Assert.Equal(IRegisterState.MaxPieceBytes / chunk.Bytes.Length, Enumerable.Range(0, 100).TakeWhile(_ => endless.TryAdd(Instant.Zero, chunk)).Count());
     }
 
     [Fact]
@@ -95,9 +96,9 @@ public sealed class StateTransferTests
 
         var now = 0L;
         bool? keepsVote;
-        for (; (keepsVote = shutdown.Update(now, register, 1, [other], requests)) is null; now += timing.ShutdownCheckPeriod.Ticks / 2)
+        for (; (keepsVote = shutdown.Update(new Instant(now), register, 1, [other], requests)) is null; now += timing.ShutdownCheckPeriod.Ticks / 2)
         {
-            shutdown.OnReply(now, new Report(Ballot.None, Position.None, null) { From = other, Tag = requests[^1].Request.Tag, IsCatchingUp = now < caughtUpAt });
+            shutdown.OnReply(new Instant(now), new Report(Ballot.None, Position.None, null) { From = other, Tag = requests[^1].Request.Tag, IsCatchingUp = now < caughtUpAt });
         }
 
         Assert.True(keepsVote);
@@ -114,7 +115,7 @@ public sealed class StateTransferTests
     };
 
     private static StateDownload Begin(ulong tag, Position target, params (Position, IRegisterState)[] bases) =>
-        new(AgreementCluster.Life(1).Id, tag, target, [.. bases], CoordinationState.Empty, startedAt: 0);
+        new(AgreementCluster.Life(1).Id, tag, target, [.. bases], CoordinationState.Empty, startedAt: Instant.Zero);
 
     private static void AssertSame(RegisterValue value, StateDownload download)
     {
@@ -122,13 +123,13 @@ public sealed class StateTransferTests
         Assert.Equal(value.State.PiecesSince(CoordinationState.Empty), download.Result!.PiecesSince(CoordinationState.Empty));
     }
 
-    private StateChunk? Fetch(FetchChunk request) => _sender.OnFetch(0, Receiver, request, static _ => null);
+    private StateChunk? Fetch(FetchChunk request) => _sender.OnFetch(Instant.Zero, Receiver, request, static _ => null);
 
     private StateDownload Run(StateDownload download)
     {
         while (download.Result is null)
         {
-            Assert.True(download.TryAdd(0, Fetch(download.CreateRequest())!));
+            Assert.True(download.TryAdd(Instant.Zero, Fetch(download.CreateRequest())!));
         }
 
         return download;

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
@@ -8,7 +9,7 @@ namespace Gossip.Tests.Agreement;
 
 public sealed class ValueDifferencesTests
 {
-    private readonly List<(long At, object? Message)> _sent = [];
+    private readonly List<(Instant At, object? Message)> _sent = [];
     private readonly AgreementEngines _cluster;
 
     public ValueDifferencesTests()
@@ -65,7 +66,7 @@ public sealed class ValueDifferencesTests
 
         var toVoter = _sent.FindAll(sent => sent.Message is AcceptorRequest request and (Accept or { KeepsOrder: true }) && request.To == AgreementEngines.Acceptor(1));
         Assert.Single(toVoter, static sent => sent.Message is Accept);
-        Assert.Equal([0.2, 0.4, 0.8, 1.6], toVoter.Zip(toVoter.Skip(1), static (one, next) => Math.Round(TimeSpan.FromTicks(next.At - one.At).TotalSeconds, 1)));
+        Assert.Equal([0.2, 0.4, 0.8, 1.6], toVoter.Zip(toVoter.Skip(1), static (one, next) => Math.Round((next.At - one.At).TotalSeconds, 1)));
     }
 
     private void ProposeBehindCut(double seconds)

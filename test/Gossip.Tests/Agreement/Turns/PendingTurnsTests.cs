@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Agreement.Turns;
@@ -17,26 +18,26 @@ public sealed class PendingTurnsTests
     [Fact]
     public void Voter_that_a_request_did_not_reach_is_skipped_for_a_while()
     {
-        Assert.Equal(First, Ask(now: 0));
-        _turns.OnUnreachable(now: 0, First);
+        Assert.Equal(First, Ask(now: Instant.Zero));
+        _turns.OnUnreachable(now: Instant.Zero, First);
 
         Assert.Equal([(0L, 0UL)], _outbox.GrantedTurns);
-        Assert.Equal(Second, Ask(PendingTurns.SkipTime.Ticks - 1));
-        Assert.Equal(First, Ask(PendingTurns.SkipTime.Ticks));
+        Assert.Equal(Second, Ask(Instant.Zero + PendingTurns.SkipTime - TimeSpan.FromTicks(1)));
+        Assert.Equal(First, Ask(Instant.Zero + PendingTurns.SkipTime));
     }
 
     [Fact]
     public void Voter_whose_idle_connection_ended_is_still_asked()
     {
-        _turns.OnUnreachable(now: 0, First);
+        _turns.OnUnreachable(now: Instant.Zero, First);
 
-        Assert.Equal(First, Ask(now: 1));
+        Assert.Equal(First, Ask(now: new Instant(1)));
     }
 
     [Fact]
     public void Caller_continues_without_a_turn_when_its_voter_dies()
     {
-        Ask(now: 0);
+        Ask(now: Instant.Zero);
         _turns.OnPeers(static _ => true);
         Assert.Empty(_outbox.GrantedTurns);
 
@@ -45,9 +46,9 @@ public sealed class PendingTurnsTests
     }
 
     /// <summary>Requests a turn, and returns the voter that was asked.</summary>
-    private NodeId Ask(long now)
+    private NodeId Ask(Instant now)
     {
-        _turns.Request(now, ticket: now, deadline: long.MaxValue, [First, Second]);
+        _turns.Request(now, ticket: now.Ticks, deadline: Instant.Never, [First, Second]);
         return _outbox.Turns[^1].To;
     }
 }

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Agreement.Turns;
@@ -19,8 +20,8 @@ public sealed class TurnQueueTests
         Ask(3, 1, 2);
         Assert.Equal([3UL], Granted);
 
-        _queue.End(now: 1, TurnOf(3));
-        _queue.End(now: 2, TurnOf(1));
+        _queue.End(now: new Instant(1), TurnOf(3));
+        _queue.End(now: new Instant(2), TurnOf(1));
         Assert.Equal([3UL, 1UL, 2UL], Granted);
         Assert.Equal(0, _queue.WaitingCount);
     }
@@ -29,11 +30,11 @@ public sealed class TurnQueueTests
     public void Turn_ends_by_itself_at_its_time_limit()
     {
         Ask(1, 2);
-        _queue.OnTick(TurnQueue.MaxTurnDuration.Ticks - 1);
+        _queue.OnTick(Instant.Zero + TurnQueue.MaxTurnDuration - TimeSpan.FromTicks(1));
         Assert.Equal([1UL], Granted);
 
-        Assert.Equal(TurnQueue.MaxTurnDuration.Ticks, _queue.NextDeadline);
-        _queue.OnTick(TurnQueue.MaxTurnDuration.Ticks);
+        Assert.Equal(Instant.Zero + TurnQueue.MaxTurnDuration, _queue.NextDeadline);
+        _queue.OnTick(Instant.Zero + TurnQueue.MaxTurnDuration);
         Assert.Equal([1UL, 2UL], Granted);
     }
 
@@ -41,8 +42,8 @@ public sealed class TurnQueueTests
     public void Abandoned_request_is_skipped_and_a_repeated_one_counts_once()
     {
         Ask(1, 2, 2, 3);
-        _queue.End(now: 0, TurnOf(2));
-        _queue.End(now: 0, TurnOf(1));
+        _queue.End(now: Instant.Zero, TurnOf(2));
+        _queue.End(now: Instant.Zero, TurnOf(1));
 
         Assert.Equal([1UL, 3UL], Granted);
     }
@@ -51,9 +52,9 @@ public sealed class TurnQueueTests
     public void Queue_without_requests_has_no_deadline()
     {
         Ask(1);
-        _queue.End(now: 0, TurnOf(1));
+        _queue.End(now: Instant.Zero, TurnOf(1));
 
-        Assert.Equal(long.MaxValue, _queue.NextDeadline);
+        Assert.Equal(Instant.Never, _queue.NextDeadline);
     }
 
     [Fact]
@@ -63,18 +64,18 @@ public sealed class TurnQueueTests
         const ulong Other = 5000;
         for (var number = 1UL; number <= Wishes; number++)
         {
-            _queue.Request(now: 0, TurnOf(number) with { Owner = TurnOf(number).Owner with { Generation = number } });
+            _queue.Request(now: Instant.Zero, TurnOf(number) with { Owner = TurnOf(number).Owner with { Generation = number } });
         }
 
         Assert.Equal(TurnQueue.MaxPerNode, _queue.WaitingCount);
         Assert.Equal(Wishes - TurnQueue.MaxPerNode, (ulong)Granted.Length); // these are granted at once
 
         var other = new Turn(new NodeInstance(new NodeId(new UInt128(0, 6)), 1), Other);
-        _queue.Request(now: 0, other);
+        _queue.Request(now: Instant.Zero, other);
         Assert.Equal(TurnQueue.MaxPerNode + 1, _queue.WaitingCount);
         for (var turn = 1; turn <= TurnQueue.MaxPerNode + 1; turn++)
         {
-            _queue.OnTick(turn * TurnQueue.MaxTurnDuration.Ticks);
+            _queue.OnTick(Instant.Zero + (turn * TurnQueue.MaxTurnDuration));
         }
 
         Assert.Equal(Other, Granted[^1]);
@@ -99,7 +100,7 @@ public sealed class TurnQueueTests
     {
         foreach (var number in numbers)
         {
-            _queue.Request(now: 0, TurnOf(number));
+            _queue.Request(now: Instant.Zero, TurnOf(number));
         }
     }
 }

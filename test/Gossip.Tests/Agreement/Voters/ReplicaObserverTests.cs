@@ -62,15 +62,15 @@ public sealed class ReplicaObserverTests
     {
         var outbox = new AgreementOutbox();
         var engine = Engine(outbox, boots: 4);
-        engine.Start(1);
+        engine.Start(new Instant(1));
         outbox.Clear();
-        engine.OnPeers(2, [Witness(new ReplicaObservation(Seat.ReplicaId, 3, 77))]);
+        engine.OnPeers(new Instant(2), [Witness(new ReplicaObservation(Seat.ReplicaId, 3, 77))]);
         Assert.False(engine.HasStorageFailed);
-        engine.OnPeers(3, [Witness(new ReplicaObservation(Seat.ReplicaId, 4, 77))]);
+        engine.OnPeers(new Instant(3), [Witness(new ReplicaObservation(Seat.ReplicaId, 4, 77))]);
         Assert.True(engine.HasStorageFailed);
         Assert.False(engine.Notice.OffersVote);
         Assert.Single(outbox.Events, happening => happening.Kind == AgreementEventKind.StoreSuperseded);
-        engine.OnRequest(4, AgreementCluster.Life(2), new Query(Position.None, WantsDelta: false) { To = Seat });
+        engine.OnRequest(new Instant(4), AgreementCluster.Life(2), new Query(Position.None, WantsDelta: false) { To = Seat });
         Assert.Empty(outbox.Replies);
     }
 

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
@@ -18,7 +19,7 @@ public sealed class StandbyTests
     public void Recovery_on_the_second_node_loses_at_most_the_last_second(bool isDurable, bool restarts)
     {
         Start(isDurable);
-        List<(long At, string Key)> written = [];
+        List<(Instant At, string Key)> written = [];
         foreach (var pause in new[] { 0, 3, 0.01, 0.2, 0.7, 5, 1, 0 })
         {
             var key = $"{written.Count}";
@@ -40,7 +41,7 @@ public sealed class StandbyTests
         _cluster.Run(5);
 
         Assert.Null(Assert.Single(_cluster.Surveys).Refusal);
-        Assert.Empty(written.Where(row => lostAt - row.At >= TimeSpan.TicksPerSecond).Select(row => row.Key).Except(_cluster.Read(1)!.Rows.Keys));
+        Assert.Empty(written.Where(row => lostAt - row.At >= TimeSpan.FromSeconds(1)).Select(row => row.Key).Except(_cluster.Read(1)!.Rows.Keys));
     }
 
     [Fact]

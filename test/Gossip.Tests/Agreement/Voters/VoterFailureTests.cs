@@ -296,7 +296,7 @@ public sealed class VoterFailureTests
 
     private void WriteFor(int seconds)
     {
-        for (var end = _cluster.Now + TimeSpan.FromSeconds(seconds).Ticks; _cluster.Now < end; _cluster.Run(0.5))
+        for (var end = _cluster.Now + TimeSpan.FromSeconds(seconds); _cluster.Now < end; _cluster.Run(0.5))
         {
             Assert.Equal(ClientStatus.Done, _cluster.Change(0, default).Status);
         }

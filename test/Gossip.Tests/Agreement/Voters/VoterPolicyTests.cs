@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Agreement;
@@ -96,16 +97,16 @@ public sealed class VoterPolicyTests
     {
         var watch = new VoterHealth();
         var configuration = Of("a b c");
-        watch.SetMissing(Acceptor('a'), now: 0, Patience, hasDeparted: false);
-        watch.SetMissing(Acceptor('b'), now: 0, Patience, hasDeparted: false);
+        watch.SetMissing(Acceptor('a'), now: Instant.Zero, Patience, hasDeparted: false);
+        watch.SetMissing(Acceptor('b'), now: Instant.Zero, Patience, hasDeparted: false);
         watch.SetLost(Acceptor('c'));
-        Assert.Equal([VoterState.Missing, VoterState.Missing, VoterState.Failed], Look(Patience.Ticks - 1));
+        Assert.Equal([VoterState.Missing, VoterState.Missing, VoterState.Failed], Look(Instant.Zero + Patience - TimeSpan.FromTicks(1)));
 
         watch.SetServing(Acceptor('b'));
-        watch.SetMissing(Acceptor('a'), Patience.Ticks, Patience, hasDeparted: false); // it has been for long
-        Assert.Equal([VoterState.Failed, VoterState.Serving, VoterState.Failed], Look(Patience.Ticks));
+        watch.SetMissing(Acceptor('a'), Instant.Zero + Patience, Patience, hasDeparted: false); // it has been for long
+        Assert.Equal([VoterState.Failed, VoterState.Serving, VoterState.Failed], Look(Instant.Zero + Patience));
 
-        IEnumerable<VoterState> Look(long now)
+        IEnumerable<VoterState> Look(Instant now)
         {
             var states = watch.GetStates(configuration, now);
             return "abc".Select(name => states[Acceptor(name)]);

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
@@ -14,8 +15,8 @@ public sealed class VoterSelectionTests
         var peers = new[] { Peer(other), Peer(failed) with { Presence = PeerPresence.Dead } }.ToDictionary(static peer => peer.Id);
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, failed.Acceptor]);
 
-        Assert.Null(selection.Choose(0, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
-        var chosen = selection.Choose(TimeSpan.TicksPerHour, voters, Peer(self).Notice!, peers, null, new AcceptorResponses());
+        Assert.Null(selection.Choose(Instant.Zero, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
+        var chosen = selection.Choose(Instant.Zero + TimeSpan.FromHours(1), voters, Peer(self).Notice!, peers, null, new AcceptorResponses());
 
         Assert.Equal(other.Acceptor, Assert.Single(chosen!.Value));
     }
@@ -28,8 +29,8 @@ public sealed class VoterSelectionTests
         var selection = new VoterSelection(self with { PreferredVoters = () => voters });
         var peers = new[] { Peer(other), Peer(ended, PeerPresence.Dead) with { IsRefusing = true } }.ToDictionary(static peer => peer.Id);
 
-        Assert.Null(selection.Choose(0, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
-        Assert.Null(selection.Choose(TimeSpan.TicksPerHour, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
+        Assert.Null(selection.Choose(Instant.Zero, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
+        Assert.Null(selection.Choose(Instant.Zero + TimeSpan.FromHours(1), voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
     }
 
     [Fact]
@@ -40,7 +41,7 @@ public sealed class VoterSelectionTests
         AgreementPeer[] peers = [InSlot(other, 1), InSlot(leaving, 2) with { Presence = PeerPresence.Left }];
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, leaving.Acceptor]);
 
-        var chosen = new VoterSelection(self).Choose(0, voters, InSlot(self, 0).Notice!, peers.ToDictionary(static peer => peer.Id), list, new AcceptorResponses());
+        var chosen = new VoterSelection(self).Choose(Instant.Zero, voters, InSlot(self, 0).Notice!, peers.ToDictionary(static peer => peer.Id), list, new AcceptorResponses());
 
         Assert.Equal(self.Acceptor, Assert.Single(chosen!.Value)); // among equals, the lowest id stays
 

@@ -83,7 +83,7 @@ internal sealed class BootstrapWorld
 
     public int Cuts { get; private set; }
 
-    private double Seconds => TimeSpan.FromTicks(_cluster.Now).TotalSeconds;
+    private double Seconds => (_cluster.Now - Instant.Zero).TotalSeconds;
 
     /// <summary>All nodes know one table.</summary>
     private bool IsKnown => Enumerable.Range(0, _nodes).Where(node => _counts[node]).Select(node => _cluster[node].Engine.HistoryId).Distinct().ToList() is [{ IsNone: false }];

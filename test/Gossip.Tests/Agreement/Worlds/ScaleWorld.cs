@@ -54,9 +54,9 @@ internal sealed class ScaleWorld
 
     public int FailedChanges => _cluster.FailedChanges;
 
-    private double Seconds => TimeSpan.FromTicks(_cluster.Now).TotalSeconds;
+    private double Seconds => (_cluster.Now - Instant.Zero).TotalSeconds;
 
-    private List<int> Running => [.. _cluster.Members.Values.Where(member => member is { IsRunning: true, LeavesAt: long.MaxValue }).Select(member => member.Node)];
+    private List<int> Running => [.. _cluster.Members.Values.Where(member => member.IsRunning && member.LeavesAt == Instant.Never).Select(member => member.Node)];
 
     /// <param name="seed">Determines the run.</param>
     /// <param name="nodes">The number of nodes.</param>
@@ -185,7 +185,7 @@ internal sealed class ScaleWorld
             if (Seconds > end)
             {
                 var members = _cluster.Members.Values.Select(member =>
-                    $"{member.Node} {(member.IsRunning ? member.LeavesAt < long.MaxValue ? "leaving" : "up" : "down")} "
+                    $"{member.Node} {(member.IsRunning ? member.LeavesAt < Instant.Never ? "leaving" : "up" : "down")} "
                     + $"{member.Engine.Configuration}, {member.Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}");
                 Break($"no table {when}: {string.Join("; ", members)}");
             }

@@ -54,7 +54,7 @@ internal sealed class SuccessionWorld
 
     public int Superseded { get; private set; }
 
-    private double Seconds => TimeSpan.FromTicks(_cluster.Now).TotalSeconds;
+    private double Seconds => (_cluster.Now - Instant.Zero).TotalSeconds;
 
     /// <summary>Whether all nodes know the voters.</summary>
     private bool IsCalm => Running.Select(node => (_cluster[node].Engine.HistoryId, _cluster[node].Engine.Configuration)).Distinct().Count() == 1;

@@ -64,14 +64,14 @@ public sealed class ReadQuestionTests
         for (var i = 0; i < ReadHandler.MaxSnapshots; i++)
         {
             Set("other");
-            Ask(new ReadQuestion(ReadKind.Entries), now: 1);
+            Ask(new ReadQuestion(ReadKind.Entries), now: new Instant(1));
         }
 
         Assert.Equal(ReadHandler.MaxSnapshots, _answerer.SnapshotCount);
-        Assert.Empty(_answerer.AnswerPage(1, oldest));
-        _answerer.Expire(ReadHandler.Retention.Ticks, _state);
+        Assert.Empty(_answerer.AnswerPage(new Instant(1), oldest));
+        _answerer.Expire(Instant.Zero + ReadHandler.Retention, _state);
         Assert.Equal(ReadHandler.MaxSnapshots, _answerer.SnapshotCount);
-        _answerer.Expire(ReadHandler.Retention.Ticks + 1, _state);
+        _answerer.Expire(Instant.Zero + (ReadHandler.Retention + TimeSpan.FromTicks(1)), _state);
         Assert.Equal(0, _answerer.SnapshotCount);
 
         var overtaken = Pin();
@@ -80,9 +80,9 @@ public sealed class ReadQuestionTests
             Set("0", Large);
         }
 
-        Assert.NotEmpty(_answerer.AnswerPage(0, overtaken));
-        _answerer.Expire(0, _state);
-        Assert.Empty(_answerer.AnswerPage(0, overtaken));
+        Assert.NotEmpty(_answerer.AnswerPage(Instant.Zero, overtaken));
+        _answerer.Expire(Instant.Zero, _state);
+        Assert.Empty(_answerer.AnswerPage(Instant.Zero, overtaken));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class ReadQuestionTests
         Pin();
         var questions = new Questions([.. Enumerable.Repeat(new EncodedItem(new ReadQuestion(ReadKind.Entry, "0").Encode()), Questions.MaxCount)]);
 
-        Assert.Equal(4, questions.Answer(0, _answerer, Value()).Answers.Length);
+        Assert.Equal(4, questions.Answer(Instant.Zero, _answerer, Value()).Answers.Length);
     }
 
     [Fact]
@@ -137,14 +137,14 @@ public sealed class ReadQuestionTests
         var (value, format) = (Value(), new AgreementFormat(new ValueFormat(new CoordinationFormat(CoordinationLimits.DefaultLeaseTime))));
         var questions = Enum.GetValues<ReadKind>().Select(static kind => new ReadQuestion(kind, "first") { From = "f", Number = 1, WantsKeys = true, Snapshot = 7 }).ToList();
         var asked = new Questions([.. questions.Select(static question => new EncodedItem(question.Encode()))]);
-        var findings = asked.Answer(0, _answerer, value);
+        var findings = asked.Answer(Instant.Zero, _answerer, value);
         const int Bound = 32 * 1024, Factor = 256;
 
-        Fuzz.Run("question", [.. asked.Items.Select(static item => item.Body.ToArray())], Bound, Factor, input => _answerer.Answer(0, value, input));
+        Fuzz.Run("question", [.. asked.Items.Select(static item => item.Body.ToArray())], Bound, Factor, input => _answerer.Answer(Instant.Zero, value, input));
         Fuzz.Run("answer", [.. findings.Answers.Select(static item => item.Body.ToArray())], Bound, Factor, static input =>
             _ = ReadAnswer.TryRead(input, out var answer) ? new WatchCursor("", position: 1).Read(answer).Count() : 0);
         Fuzz.Run("inquiry", [new CoordinationInquiry(questions[2], [new("a", true), new("b", false)]).Encode()], Bound, Factor, input =>
-            _ = CoordinationInquiry.TryRead(input, out var inquiry) && inquiry.Page is { } page ? _answerer.AnswerPage(0, page) : null);
+            _ = CoordinationInquiry.TryRead(input, out var inquiry) && inquiry.Page is { } page ? _answerer.AnswerPage(Instant.Zero, page) : null);
         Fuzz.Run("query", [AgreementFormat.Encode(new Query(default, true, asked)), AgreementFormat.Encode(new Inquiry(new byte[9]))], Bound, Factor, input =>
             format.TryRead(input, out AcceptorRequest _));
         Fuzz.Run("findings", [AgreementFormat.Encode(new Report(default, default, null) { Findings = findings })], Bound, Factor, input =>
@@ -236,14 +236,14 @@ public sealed class ReadQuestionTests
         State = _state,
     };
 
-    private ReadAnswer Ask(ReadQuestion question, long now = 0) => Decode(_answerer.Answer(now, Value(), question.Encode()));
+    private ReadAnswer Ask(ReadQuestion question, Instant now = default) => Decode(_answerer.Answer(now, Value(), question.Encode()));
 
     private List<ReadAnswer> Pages(ReadQuestion question)
     {
         List<ReadAnswer> pages = [Ask(question)];
         while (pages[^1].Next is { } next)
         {
-            pages.Add(Decode(_answerer.AnswerPage(0, next)));
+            pages.Add(Decode(_answerer.AnswerPage(Instant.Zero, next)));
         }
 
         return pages;

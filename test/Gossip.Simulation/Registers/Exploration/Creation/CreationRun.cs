@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
+using Gossip.Primitives;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Simulation.Registers;
@@ -18,7 +19,7 @@ internal sealed class CreationRun
     private readonly int[] _nodes = [.. Enumerable.Range(0, Places)];
     private readonly Dictionary<AgreementEngines.Member, Phase> _phases = [];
     private AgreementEngines.Member? _holder;
-    private long _begunAt;
+    private Instant _begunAt;
     private int? _cutOff;
     private bool _wasCut;
     private bool _isOrdered;
@@ -43,7 +44,7 @@ internal sealed class CreationRun
         Begin();
         foreach (var (at, what, place) in path)
         {
-            _cluster.Run(at - TimeSpan.FromTicks(_cluster.Now - _begunAt));
+            _cluster.Run(at - (_cluster.Now - _begunAt));
             States.Clear();
             Strike(what, place);
             NoteState();
@@ -123,7 +124,7 @@ internal sealed class CreationRun
 
         NodeList ReadList()
         {
-            var second = (_cluster.Now - startedAt) / TimeSpan.TicksPerSecond;
+            var second = (_cluster.Now - startedAt).Ticks / TimeSpan.TicksPerSecond;
             list = second == readAt ? list : list.With(TimeSpan.FromSeconds(second), [.. _nodes.Select(DefaultEndpoint)], DefaultEndpoint(node));
             readAt = second;
             return list;
@@ -132,7 +133,7 @@ internal sealed class CreationRun
 
     private AgreementSetup Configure(AgreementSetup setup) => setup with
     {
-        Self = new NodeInstance(setup.Self.Id, (ulong)_cluster.Now),
+        Self = new NodeInstance(setup.Self.Id, (ulong)_cluster.Now.Ticks),
         Acceptor = _scene.Mode.Proof != LossProof.Unlisted ? setup.Acceptor
             : setup.Acceptor with { ReplicaId = UnlistedVoters.Mark(new Guid([.. Enumerable.Reverse(setup.Acceptor.ReplicaId.ToByteArray())])) },
     };
@@ -155,7 +156,7 @@ internal sealed class CreationRun
     private void NoteState()
     {
         var phases = _nodes.Select(node => _cluster.Members.TryGetValue(node, out var member) ? $"{member == _holder}{_phases.GetValueOrDefault(member)}" : "");
-        var at = TimeSpan.FromTicks(_cluster.Now + AgreementEngines.Step - _begunAt);
+        var at = _cluster.Now + AgreementEngines.Step - _begunAt;
         States.RemoveAll(state => state.At == at);
         States.Add(($"{_cutOff} {_isOrdered} {string.Join(' ', phases)}", at));
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;
 
@@ -97,7 +98,7 @@ internal sealed class EngineSteps
             return Acceptors.Add(acceptor);
         }).ToArray();
         var proposers = Enumerable.Range(0, _bounds.Proposers).Select(i =>
-            Act(i, new ExploredProposer(new NodeInstance(new NodeId((ulong)i + 1), 1)), proposer => proposer.Follow(0, opening.GetRegisterId(default), opening.Configuration, opening))).ToArray();
+            Act(i, new ExploredProposer(new NodeInstance(new NodeId((ulong)i + 1), 1)), proposer => proposer.Follow(Instant.Zero, opening.GetRegisterId(default), opening.Configuration, opening))).ToArray();
         Probes = [.. Enumerable.Range(0, _bounds.Proposers).Select(p => (int[])[.. seats.Select((seat, a) =>
             Requests.Add(new SentRequest(p, a, new Query(Position.None, WantsDelta: false) { Register = opening.GetRegisterId(default), To = seat }, Belonging.Past)))])];
         return (acceptors, proposers, Chosen.Add(new ChosenSoFar(opening, [])));
@@ -187,7 +188,7 @@ internal sealed class EngineSteps
         if (!_heard.TryGetValue(key, out var acted))
         {
             var sent = Replies[reply];
-            acted = _heard[key] = Act(sent.Proposer, Proposers[proposer], engine => engine.OnReply(0, sent.Reply with { Tag = TagOf(engine, sent.Belongs) }));
+            acted = _heard[key] = Act(sent.Proposer, Proposers[proposer], engine => engine.OnReply(Instant.Zero, sent.Reply with { Tag = TagOf(engine, sent.Belongs) }));
         }
 
         return acted;
@@ -199,7 +200,7 @@ internal sealed class EngineSteps
         if (!_reconfigured.TryGetValue(proposer, out var acted))
         {
             acted = _reconfigured[proposer] = Proposers[proposer].Proposer is { IsLeading: true, IsReconfiguring: false, Register.Epoch: 1 }
-                ? Act(0, Proposers[proposer], engine => engine.TryReconfigure(0, NextSeats))
+                ? Act(0, Proposers[proposer], engine => engine.TryReconfigure(Instant.Zero, NextSeats))
                 : null;
         }
 
@@ -211,7 +212,7 @@ internal sealed class EngineSteps
     {
         if (!_ticked.TryGetValue(proposer, out var acted))
         {
-            acted = _ticked[proposer] = Proposers[proposer].Proposer.NextDeadline < long.MaxValue ? Act(index, Proposers[proposer], engine => engine.OnTick(engine.NextDeadline)) : null;
+            acted = _ticked[proposer] = Proposers[proposer].Proposer.NextDeadline < Instant.Never ? Act(index, Proposers[proposer], engine => engine.OnTick(engine.NextDeadline)) : null;
         }
 
         return acted;
@@ -343,9 +344,9 @@ internal sealed class EngineSteps
             if (engine.WaitingCount == 0 && part.Asked < _bounds.Operations)
             {
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
-                engine.Submit(0, part.Asked, new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), long.MaxValue, takeOver: true);
+                engine.Submit(Instant.Zero, part.Asked, new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), Instant.Never, takeOver: true);
             }
-            else if (ProposerFields.Phase(engine) == ProposerPhase.Idle && engine.NextDeadline < long.MaxValue)
+            else if (ProposerFields.Phase(engine) == ProposerPhase.Idle && engine.NextDeadline < Instant.Never)
             {
                 engine.OnTick(engine.NextDeadline); // the pause ends at once
             }
