@@ -279,7 +279,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(Clock.Now.Time, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Bug.Deadline(change, Clock.Now.Time, new Instant(deadline)), change.IsUrgent);
+            Engine.Change(Clock.Now.Time, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Bug.Deadline(change, Clock.Now.Time, deadline), change.IsUrgent);
         }
 
         foreach (var item in news)
@@ -391,7 +391,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
     private void ScheduleTick()
     {
-        var next = Instant.Min(Engine.NextDeadline, new Instant(Agent.NextDeadline));
+        var next = Instant.Min(Engine.NextDeadline, Agent.NextDeadline);
         if (next < _tickAt)
         {
             _tickAt = next;
@@ -408,7 +408,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         }
 
         _tickAt = at == _tickAt ? Instant.Never : _tickAt;
-        if (Agent.NextDeadline <= Clock.Now.Ticks)
+        if (Agent.NextDeadline <= Clock.Now.Time)
         {
             Agent.OnTick(Clock.Now);
         }

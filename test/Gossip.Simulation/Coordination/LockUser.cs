@@ -1,4 +1,5 @@
 using Gossip.Coordination;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Coordination;
 
@@ -53,7 +54,7 @@ internal sealed class LockUser(CoordinationWorld world, CoordinationNode node)
     private void Ask()
     {
         (_name, _terms) = Locks[world.Random.Next(Locks.Length)];
-        var deadline = world.IsCalm || world.Chance(0.5) ? long.MaxValue : node.Clock.Now.Ticks + world.Between(0, LongestPatience).Ticks;
+        var deadline = world.IsCalm || world.Chance(0.5) ? Instant.Never : node.Clock.Now.Time + world.Between(0, LongestPatience);
         node.Use((agent, now) => Request = agent.Request(now, _name, _terms, waits: world.IsCalm || world.Chance(0.8), deadline));
     }
 

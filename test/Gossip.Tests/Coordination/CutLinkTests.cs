@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Gossip.Simulation.Coordination;
 using Xunit;
 
@@ -94,5 +95,5 @@ public sealed class CutLinkTests
     }
 
     private static void Request(CoordinationNode node, string name) =>
-        node.Use((agent, now) => agent.Request(now, name, LockTerms.Exclusive, waits: true, long.MaxValue));
+        node.Use((agent, now) => agent.Request(now, name, LockTerms.Exclusive, waits: true, Instant.Never));
 }

@@ -134,7 +134,7 @@ public sealed class LeaseKeeperTests
         _node.Pass(5);
         Assert.Equal(granted, _node.Agent.Validity!.LeaseEpoch);
 
-        _node.SteadyTicks += TimeSpan.FromSeconds(9.1).Ticks; // the process was paused
+        _node.Steady += TimeSpan.FromSeconds(9.1); // the process was paused
         _node.WallTicks += TimeSpan.FromSeconds(9.1).Ticks;
         _node.Pass(1);
 

@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Gossip.Simulation.Coordination;
 using Xunit;
 
@@ -106,7 +107,7 @@ public sealed class LoadTests
         var world = new CoordinationWorld(new CoordinationSetup { Seed = (ulong)seed, Users = 0, LeaseTime = TimeSpan.FromSeconds(5) });
         var holder = world.Nodes[^1];
         world.Start();
-        holder.Use(static (agent, now) => agent.Request(now, "leader", LockTerms.Exclusive, waits: true, long.MaxValue));
+        holder.Use(static (agent, now) => agent.Request(now, "leader", LockTerms.Exclusive, waits: true, Instant.Never));
         Assert.True(world.Run(TimeSpan.FromMinutes(1), () => holder.Updates.Count > 0));
         world.SlowFlush = TimeSpan.FromMilliseconds(flushMilliseconds);
         for (var writer = 0; writer < PendingChanges.MaxInFlight; writer++)
@@ -128,7 +129,7 @@ public sealed class LoadTests
     private long Request(string name)
     {
         var request = 0L;
-        _holder.Use((agent, now) => request = agent.Request(now, name, LockTerms.Exclusive, waits: true, long.MaxValue));
+        _holder.Use((agent, now) => request = agent.Request(now, name, LockTerms.Exclusive, waits: true, Instant.Never));
         return request;
     }
 

@@ -19,7 +19,7 @@ internal sealed class LockAgentHarness
 
     public List<LockUpdate> Updates { get; } = [];
 
-    public List<(long Ticket, CoordinationChange Change, long Deadline)> Unanswered { get; } = [];
+    public List<(long Ticket, CoordinationChange Change, Instant Deadline)> Unanswered { get; } = [];
 
     public List<CoordinationChange> Sent { get; } = [];
 
@@ -28,7 +28,7 @@ internal sealed class LockAgentHarness
     /// <summary>The number of locks in the answer to each renewal.</summary>
     public List<int> ListedLocks { get; } = [];
 
-    public long SteadyTicks { get; set; } = TimeSpan.FromHours(1).Ticks;
+    public Instant Steady { get; set; } = Instant.Zero + TimeSpan.FromHours(1);
 
     public long WallTicks { get; set; } = TimeSpan.FromDays(100).Ticks;
 
@@ -37,14 +37,14 @@ internal sealed class LockAgentHarness
     /// <summary>Whether changes stay in <see cref="Unanswered"/> until the test answers them or they time out.</summary>
     public bool IsCut { get; set; }
 
-    public Moment Now => new(SteadyTicks, (ulong)(WallTicks / TimeSpan.TicksPerMicrosecond), SteadyTicks + SleptTicks);
+    public Moment Now => new(Steady.Ticks, (ulong)(WallTicks / TimeSpan.TicksPerMicrosecond), (Steady + TimeSpan.FromTicks(SleptTicks)).Ticks);
 
     /// <summary>Replaces the agent. Call it before the first request.</summary>
     public void UseLeaseTime(TimeSpan leaseTime) => Agent = new LockAgent(Self, "here", leaseTime, _outbox);
 
     public long Request(string name, double patience = 1000)
     {
-        var request = Agent.Request(Now, name, LockTerms.Exclusive, waits: true, SteadyTicks + TimeSpan.FromSeconds(patience).Ticks);
+        var request = Agent.Request(Now, name, LockTerms.Exclusive, waits: true, Steady + TimeSpan.FromSeconds(patience));
         CarryOut();
         return request;
     }
@@ -61,12 +61,12 @@ internal sealed class LockAgentHarness
 
     public void Pass(double seconds)
     {
-        for (var end = SteadyTicks + TimeSpan.FromSeconds(seconds).Ticks; SteadyTicks < end;)
+        for (var end = Steady + TimeSpan.FromSeconds(seconds); Steady < end;)
         {
-            var next = Math.Min(end, Math.Max(Agent.NextDeadline, SteadyTicks + 1));
-            WallTicks += next - SteadyTicks;
-            SteadyTicks = next;
-            foreach (var late in Unanswered.Where(item => item.Deadline <= SteadyTicks).ToList())
+            var next = Instant.Min(end, Instant.Max(Agent.NextDeadline, Steady + TimeSpan.FromTicks(1)));
+            WallTicks += (next - Steady).Ticks;
+            Steady = next;
+            foreach (var late in Unanswered.Where(item => item.Deadline <= Steady).ToList())
             {
                 Unanswered.Remove(late);
                 Agent.OnResult(Now, late.Ticket, result: null);
@@ -93,7 +93,7 @@ internal sealed class LockAgentHarness
         }
     }
 
-    public void Answer((long Ticket, CoordinationChange Change, long Deadline) item)
+    public void Answer((long Ticket, CoordinationChange Change, Instant Deadline) item)
     {
         Unanswered.Remove(item);
         State = State.Apply(item.Change, out var result);

@@ -1,4 +1,5 @@
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;
@@ -14,7 +15,7 @@ public sealed class LockAgentTests
         _node.Pass(60);
 
         Assert.Empty(_node.Sent);
-        Assert.Equal(long.MaxValue, _node.Agent.NextDeadline);
+        Assert.Equal(Instant.Never, _node.Agent.NextDeadline);
     }
 
     [Fact]
@@ -188,7 +189,7 @@ public sealed class LockAgentTests
         _node.Pass(30);
 
         Assert.Empty(_node.State.Locks.Leases);
-        Assert.Equal(long.MaxValue, _node.Agent.NextDeadline);
+        Assert.Equal(Instant.Never, _node.Agent.NextDeadline);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Gossip.Simulation.Coordination;
 using Xunit;
 
@@ -339,7 +340,7 @@ public sealed class TakeoverTests
     private static long Request(CoordinationNode node)
     {
         var request = 0L;
-        node.Use((agent, now) => request = agent.Request(now, "leader", LockTerms.Exclusive, waits: true, long.MaxValue));
+        node.Use((agent, now) => request = agent.Request(now, "leader", LockTerms.Exclusive, waits: true, Instant.Never));
         return request;
     }
 

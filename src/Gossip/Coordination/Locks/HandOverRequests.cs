@@ -25,7 +25,7 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
 
         // The voters can name a leader before that node has learned of its election, and before a client is connected to a member again.
         var request = new HandOverRequest(leader.Name, leader.Node.Id, leader.Token, next);
-        var startedAt = node.TimeProvider.GetTicks();
+        var startedAt = node.TimeProvider.GetInstant();
         while (true)
         {
             var answers = await AskAsync(request, cancellationToken).ConfigureAwait(false);

@@ -28,16 +28,16 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
 
     /// <summary>Whether no lease may be requested: an <see cref="OpenLease"/> is in flight, or the node backs off until <see cref="_retryOpenAt"/>.</summary>
     private bool _isOpening;
-    private long _retryOpenAt = long.MaxValue;
+    private Instant _retryOpenAt = Instant.Never;
 
     /// <summary>The latest renewal, until it is answered or replaced.</summary>
     private AwaitedRenewal? _awaited;
     private long _lastAnsweredTicket;
     private bool _watches;
     private bool _isWatchSent;
-    private long _renewAt = long.MaxValue;
-    private long _usedAt;
-    private long _nextCheck = long.MaxValue;
+    private Instant _renewAt = Instant.Never;
+    private Instant _usedAt;
+    private Instant _nextCheck = Instant.Never;
 
     /// <summary>The number of the lease, or 0 without one.</summary>
     public long Number { get; private set; }
@@ -53,18 +53,18 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     /// </summary>
     public LeaseValidity? Validity => _validity;
 
-    public long NextDeadline
+    public Instant NextDeadline
     {
         get
         {
             if (!IsOpen)
             {
-                return Math.Min(_nextCheck, _retryOpenAt);
+                return Instant.Min(_nextCheck, _retryOpenAt);
             }
 
             var renewal = _awaited?.ReplaceAt ?? _renewAt;
-            var expiry = _validity?.ExpiresAt ?? long.MaxValue;
-            return Math.Min(_nextCheck, Math.Min(renewal, expiry));
+            var expiry = _validity?.ExpiresAt ?? Instant.Never;
+            return Instant.Min(_nextCheck, Instant.Min(renewal, expiry));
         }
     }
 
@@ -92,20 +92,20 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     {
         End();
         _isOpening = true;
-        _retryOpenAt = now.Ticks + leaseTime.Ticks; // a new lease of this node would end the old one early
+        _retryOpenAt = now.Time + leaseTime; // a new lease of this node would end the old one early
     }
 
     /// <summary>Opens, renews or closes the lease, if that is due.</summary>
     public void Update(in Moment now)
     {
         CheckExpiry(now);
-        if (_retryOpenAt <= now.Ticks)
+        if (_retryOpenAt <= now.Time)
         {
             _isOpening = false;
-            _retryOpenAt = long.MaxValue;
+            _retryOpenAt = Instant.Never;
         }
 
-        if (_awaited?.ReplaceAt <= now.Ticks)
+        if (_awaited?.ReplaceAt <= now.Time)
         {
             StopAwaiting(isConfirmed: false);
         }
@@ -113,7 +113,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         var needsLease = _watches || claims.IsAnyWanted;
         if (needsLease || claims.Count > 0)
         {
-            _usedAt = now.Ticks;
+            _usedAt = now.Time;
         }
 
         if (!IsOpen)
@@ -123,7 +123,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
                 Open(now);
             }
         }
-        else if (now.Ticks - _usedAt >= IdleTimeout.Ticks)
+        else if (now.Time - _usedAt >= IdleTimeout)
         {
             Close(now); // so that a node without locks sends no renewals
         }
@@ -132,7 +132,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
             Renew(now);
         }
 
-        _nextCheck = IsOpen || _isOpening ? now.Ticks + _timing.CheckPeriod.Ticks : long.MaxValue;
+        _nextCheck = IsOpen || _isOpening ? now.Time + _timing.CheckPeriod : Instant.Never;
         if (IsOpen && !_isWatchSent)
         {
             SendWatching(now);
@@ -156,13 +156,13 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     {
         Invalidate();
         Number = 0;
-        _renewAt = long.MaxValue;
+        _renewAt = Instant.Never;
         _awaited = null;
         claims.Restart();
     }
 
     private bool IsRenewalDue(in Moment now) =>
-        now.Ticks >= _renewAt || _validity?.GetElapsed(now) >= _timing.RenewalPeriod || _queuedConfirmations.Count > 0;
+        now.Time >= _renewAt || _validity?.GetElapsed(now) >= _timing.RenewalPeriod || _queuedConfirmations.Count > 0;
 
     private void SendWatching(in Moment now)
     {
@@ -204,7 +204,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     /// <summary>Handles a refused lease. All requests fail, because none can be granted without a lease.</summary>
     private void OnRefused(in Moment now, CoordinationResult result)
     {
-        _retryOpenAt = now.Ticks + RefusalRetryDelay.Ticks;
+        _retryOpenAt = now.Time + RefusalRetryDelay;
         claims.RefuseAll(result);
     }
 
@@ -213,7 +213,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         var sentAt = now;
         var lease = Number;
         var ticket = operations.NextTicket;
-        _awaited = new AwaitedRenewal(ticket, now.Ticks + _timing.ReplacementDelay.Ticks);
+        _awaited = new AwaitedRenewal(ticket, now.Time + _timing.ReplacementDelay);
         _inFlightConfirmations.AddRange(_queuedConfirmations);
         _queuedConfirmations.Clear();
         operations.Send(now, new RenewLease(lease, _listedThrough), _timing.RenewalTimeout, (completedAt, result) =>
@@ -265,7 +265,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     {
         var validity = new LeaseValidity(sentAt, leaseTime, _leaseEpoch);
         _validity = validity.GetRemaining(now) > TimeSpan.Zero ? validity : null;
-        _renewAt = sentAt.Ticks + _timing.RenewalPeriod.Ticks;
+        _renewAt = sentAt.Time + _timing.RenewalPeriod;
     }
 
     private void Invalidate()
@@ -284,5 +284,5 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         _inFlightConfirmations.Clear();
     }
 
-    private readonly record struct AwaitedRenewal(long Ticket, long ReplaceAt);
+    private readonly record struct AwaitedRenewal(long Ticket, Instant ReplaceAt);
 }

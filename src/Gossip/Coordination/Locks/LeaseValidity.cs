@@ -20,17 +20,20 @@ internal sealed record LeaseValidity(Moment SentAt, TimeSpan Duration, int Lease
     /// <summary>The part of the lease duration that the holder relies on.</summary>
     public TimeSpan UsableDuration { get; } = Duration * UsableFraction;
 
-    /// <summary>The end of the period, in monotonic ticks. The period ends earlier if the machine sleeps.</summary>
-    public long ExpiresAt => SentAt.Ticks + UsableDuration.Ticks;
+    /// <summary>The end of the period. The period ends earlier if the machine sleeps.</summary>
+    public Instant ExpiresAt => SentAt.Time + UsableDuration;
 
     /// <summary>
     /// Gets the time since the renewal was sent, by the clock that advanced most. The monotonic clock may stop while the machine sleeps, but the boot clock
     /// does not. The wall clock helps where there is no boot clock, and when a hypervisor hides a pause from it. Unlike the wall clock, the boot clock
     /// cannot be set. A custom <see cref="TimeProvider"/> replaces all three.
     /// </summary>
-    public TimeSpan GetElapsed(in Moment now) => TimeSpan.FromTicks(Math.Max(
-        Math.Max(now.Ticks - SentAt.Ticks, now.BootTicks - SentAt.BootTicks),
-        ((long)now.WallMicros - (long)SentAt.WallMicros) * TimeSpan.TicksPerMicrosecond));
+    public TimeSpan GetElapsed(in Moment now)
+    {
+        var byBootClock = TimeSpan.FromTicks(now.BootTicks - SentAt.BootTicks);
+        var byWallClock = TimeSpan.FromTicks(((long)now.WallMicros - (long)SentAt.WallMicros) * TimeSpan.TicksPerMicrosecond);
+        return TimeSpan.Max(now.Time - SentAt.Time, TimeSpan.Max(byBootClock, byWallClock));
+    }
 
     public TimeSpan GetRemaining(in Moment now) => UsableDuration - GetElapsed(now);
 }

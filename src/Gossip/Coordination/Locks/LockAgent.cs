@@ -29,7 +29,7 @@ internal sealed class LockAgent
     public int ClaimCount => _claims.Count;
 
     /// <summary>The time at which <see cref="OnTick"/> must be called next.</summary>
-    public long NextDeadline => Math.Min(_lease.NextDeadline, _claims.NextDeadline);
+    public Instant NextDeadline => Instant.Min(_lease.NextDeadline, _claims.NextDeadline);
 
     /// <inheritdoc cref="LeaseKeeper.Validity"/>
     public LeaseValidity? Validity => _lease.Validity;
@@ -41,7 +41,7 @@ internal sealed class LockAgent
     /// <param name="waits">Whether to queue the request if the lock is not free.</param>
     /// <param name="deadline">The deadline for acquiring the lock, in monotonic ticks.</param>
     /// <returns>The number that identifies the request in <see cref="LockOutbox.Updates"/>.</returns>
-    public long Request(in Moment now, string name, LockTerms terms, bool waits, long deadline)
+    public long Request(in Moment now, string name, LockTerms terms, bool waits, Instant deadline)
     {
         var request = _claims.Add(name, terms, waits, deadline);
         Update(now);
@@ -119,7 +119,7 @@ internal sealed class LockAgent
     private void Update(in Moment now)
     {
         _lease.Update(now);
-        _claims.RefuseLate(now.Ticks);
+        _claims.RefuseLate(now.Time);
         while (_claims.TakeDue() is { } claim)
         {
             if (!_lease.IsOpen && claim.Stage == ClaimStage.Releasing)

@@ -1,7 +1,9 @@
+using Gossip.Primitives;
+
 namespace Gossip.Coordination;
 
 /// <summary>Tracks one of this node's lock requests, until the request is refused or its release is committed.</summary>
-internal sealed class LockClaim(long number, string name, LockTerms terms, bool waits, long deadline)
+internal sealed class LockClaim(long number, string name, LockTerms terms, bool waits, Instant deadline)
 {
     public long Number { get; } = number;
 
@@ -13,7 +15,7 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
     public bool Waits { get; } = waits;
 
     /// <summary>The deadline for acquiring the lock, in monotonic ticks.</summary>
-    public long Deadline { get; } = deadline;
+    public Instant Deadline { get; } = deadline;
 
     /// <summary>
     /// The stage. Only <see cref="LockClaims"/> sets it. It starts as <see cref="ClaimStage.Releasing"/>, so that the move to <see cref="ClaimStage.Pending"/>

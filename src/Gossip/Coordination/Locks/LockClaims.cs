@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Coordination;
 
 /// <summary>Moves this node's lock requests through their stages (<see cref="ClaimStage"/>), and reports grants, refusals and losses. Pure.</summary>
@@ -7,7 +9,7 @@ internal sealed class LockClaims(LockOutbox outbox)
 
     /// <summary>The requests that may need an operation. With this queue and the next two fields, a call need not visit all requests.</summary>
     private readonly Queue<long> _due = [];
-    private readonly SortedSet<(long Deadline, long Request)> _deadlines = [];
+    private readonly SortedSet<(Instant Deadline, long Request)> _deadlines = [];
     private int _wantedCount;
     private long _lastNumber;
 
@@ -16,12 +18,12 @@ internal sealed class LockClaims(LockOutbox outbox)
     /// <summary>Whether a caller holds a lock, or waits for one.</summary>
     public bool IsAnyWanted => _wantedCount > 0;
 
-    public long NextDeadline => _deadlines.Count > 0 ? _deadlines.Min.Deadline : long.MaxValue;
+    public Instant NextDeadline => _deadlines.Count > 0 ? _deadlines.Min.Deadline : Instant.Never;
 
     public bool IsHeld(long request) => _claims.TryGetValue(request, out var claim) && claim.Stage == ClaimStage.Held;
 
     /// <summary>Adds a request, and returns its number.</summary>
-    public long Add(string name, LockTerms terms, bool waits, long deadline)
+    public long Add(string name, LockTerms terms, bool waits, Instant deadline)
     {
         _lastNumber++;
         var claim = new LockClaim(_lastNumber, name, terms, waits, deadline);
@@ -84,7 +86,7 @@ internal sealed class LockClaims(LockOutbox outbox)
     {
         if (!_claims.TryGetValue(request, out var claim))
         {
-            claim = new LockClaim(request, "", LockTerms.Exclusive, waits: false, deadline: 0);
+            claim = new LockClaim(request, "", LockTerms.Exclusive, waits: false, deadline: Instant.Zero);
             _claims.Add(request, claim);
             SetStage(claim, ClaimStage.Releasing);
         }
@@ -117,7 +119,7 @@ internal sealed class LockClaims(LockOutbox outbox)
     }
 
     /// <summary>Refuses the requests whose deadlines have passed.</summary>
-    public void RefuseLate(long now)
+    public void RefuseLate(Instant now)
     {
         while (_deadlines.Count > 0 && _deadlines.Min.Deadline <= now)
         {

@@ -16,7 +16,7 @@ internal sealed class LockOperations(LockOutbox outbox)
     public void Send(in Moment now, CoordinationChange change, TimeSpan timeout, Action<Moment, CoordinationResult?> callback)
     {
         _callbacks.Add(NextTicket, callback);
-        outbox.Changes.Add((NextTicket, change, now.Ticks + timeout.Ticks));
+        outbox.Changes.Add((NextTicket, change, now.Time + timeout));
         NextTicket++;
     }
 

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Coordination;
 
 /// <summary>
@@ -9,7 +11,7 @@ internal sealed class LockOutbox
     /// <summary>
     /// Operations to send, each with a ticket (its local id) and a deadline. Pass each result, with its ticket, to <see cref="LockAgent.OnResult"/>.
     /// </summary>
-    public List<(long Ticket, CoordinationChange Change, long Deadline)> Changes { get; } = [];
+    public List<(long Ticket, CoordinationChange Change, Instant Deadline)> Changes { get; } = [];
 
     /// <summary>Status changes of lock requests, to report to the callers that made them.</summary>
     public List<LockUpdate> Updates { get; } = [];

@@ -30,7 +30,7 @@ internal sealed class LockUsage
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var start = TimeProvider.System.GetTicks();
+        var start = TimeProvider.System.GetInstant();
         _waiting.Add();
         try
         {

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Coordination;
 
 /// <summary>Queues the coordinator's notifications: for nodes whose waiting lock requests were granted, and for nodes that watch. Pure.</summary>
@@ -15,7 +17,7 @@ internal sealed class ChangeNotifier
 
     /// <summary>The state before the changes that the watching nodes have yet to be notified of. Null if there are no such changes.</summary>
     private CoordinationState? _pendingSince;
-    private long _watchersNotifiedAt;
+    private Instant _watchersNotifiedAt;
 
     /// <summary>The prefixes and locks that each node watches.</summary>
     public WatchFilter Filter { get; } = new();
@@ -23,7 +25,7 @@ internal sealed class ChangeNotifier
     /// <summary>The notifications to send. After each call to the agreement engine, the host sends them and clears the list.</summary>
     public List<(NodeInstance To, CoordinationEvent Event)> Events { get; } = [];
 
-    public long NextDeadline => _pendingSince is null ? long.MaxValue : _watchersNotifiedAt + MinInterval.Ticks;
+    public Instant NextDeadline => _pendingSince is null ? Instant.Never : _watchersNotifiedAt + MinInterval;
 
     public void Reset()
     {
@@ -31,7 +33,7 @@ internal sealed class ChangeNotifier
         _pendingSince = null;
     }
 
-    public void OnChosen(long now, CoordinationState state)
+    public void OnChosen(Instant now, CoordinationState state)
     {
         var previous = _chosen;
         _chosen = state;
@@ -59,9 +61,9 @@ internal sealed class ChangeNotifier
         NotifyWatchersIfDue(now);
     }
 
-    public void NotifyWatchersIfDue(long now)
+    public void NotifyWatchersIfDue(Instant now)
     {
-        if (_pendingSince is not { } before || _chosen is not { } state || now - _watchersNotifiedAt < MinInterval.Ticks)
+        if (_pendingSince is not { } before || _chosen is not { } state || now - _watchersNotifiedAt < MinInterval)
         {
             return;
         }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Coordination;
 
 /// <summary>Runs <see cref="CoordinationState.Clock"/>, by which entries expire, on the coordinator, and decides when to commit it. Pure.</summary>
@@ -8,22 +10,22 @@ internal sealed class ExpiryClock
     /// </summary>
     public static readonly TimeSpan CommitPeriod = TimeSpan.FromSeconds(1);
 
-    /// <summary>The difference between this clock and the node's monotonic clock.</summary>
-    private long _offset;
+    /// <summary>The node's time at which this clock read zero.</summary>
+    private Instant _startedAt;
     private bool _isCommitRequested;
 
-    public TimeSpan Read(long now) => TimeSpan.FromTicks(now + _offset);
+    public TimeSpan Read(Instant now) => now - _startedAt;
 
-    public void Set(long now, TimeSpan time) => _offset = time.Ticks - now;
+    public void Set(Instant now, TimeSpan time) => _startedAt = now - time;
 
     /// <summary>Moves the clock forward to the committed time, if it is behind.</summary>
-    public void CatchUp(long now, TimeSpan committed) => _offset = Math.Max(_offset, committed.Ticks - now);
+    public void CatchUp(Instant now, TimeSpan committed) => _startedAt = Instant.Min(_startedAt, now - committed);
 
     public void RequestCommit() => _isCommitRequested = true;
 
     public void OnCommitProposed() => _isCommitRequested = false;
 
-    public bool IsCommitDue(long now, CoordinationState state)
+    public bool IsCommitDue(Instant now, CoordinationState state)
     {
         if (_isCommitRequested)
         {

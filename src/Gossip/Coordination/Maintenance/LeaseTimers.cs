@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Coordination;
 
@@ -22,26 +23,26 @@ internal sealed class LeaseTimers
     /// </summary>
     private static readonly TimeSpan LongestGap = TimeSpan.FromMilliseconds(600);
 
-    private readonly Dictionary<long, long> _renewedAt = [];
+    private readonly Dictionary<long, TimeSpan> _renewedAt = [];
 
     /// <summary>The leases for the next note: those that have gone longest without a renewal.</summary>
     private long[] _notedLeases = [];
 
     /// <summary>The time of the last check, on the node's monotonic clock. All other times here are measured in <see cref="_runningTime"/>.</summary>
-    private long _checkedAt;
+    private Instant _checkedAt;
 
     /// <summary>The time that counts towards leases. It leaves out the part of each gap that exceeds <see cref="LongestGap"/>.</summary>
-    private long _runningTime;
-    private long _scanAt;
-    private long _pausedSince;
+    private TimeSpan _runningTime;
+    private TimeSpan _scanAt;
+    private TimeSpan _pausedSince;
 
-    public long NextDeadline => _checkedAt + (_scanAt > _runningTime ? _scanAt - _runningTime : Period.Ticks);
+    public Instant NextDeadline => _checkedAt + (_scanAt > _runningTime ? _scanAt - _runningTime : Period);
 
     /// <summary>How long a successor has granted no locks. Meaningful only during its pause.</summary>
-    public TimeSpan PauseElapsed => TimeSpan.FromTicks(_runningTime - _pausedSince);
+    public TimeSpan PauseElapsed => _runningTime - _pausedSince;
 
     /// <summary>Gives all leases and the pause their full time again.</summary>
-    public void Restart(long now)
+    public void Restart(Instant now)
     {
         _checkedAt = now;
         _scanAt = _runningTime;
@@ -53,25 +54,25 @@ internal sealed class LeaseTimers
     /// <summary>Continues the timers of the previous coordinator.</summary>
     public void ContinueFrom(TimersNote note, TimeSpan age)
     {
-        var notedAt = _runningTime - Math.Min(age.Ticks, LongestGap.Ticks);
-        _pausedSince = notedAt - note.Paused.Ticks;
+        var notedAt = _runningTime - TimeSpan.Min(age, LongestGap);
+        _pausedSince = notedAt - note.Paused;
         foreach (var (lease, silence) in note.Silences)
         {
-            _renewedAt[lease] = notedAt - silence.Ticks;
+            _renewedAt[lease] = notedAt - silence;
         }
     }
 
     /// <summary>Gets the <see cref="TimersNote.Silences"/> for the next coordinator.</summary>
     public ImmutableArray<(long Lease, TimeSpan Silence)> ListSilences() =>
-        [.. _notedLeases.Select(lease => (lease, TimeSpan.FromTicks(_runningTime - _renewedAt[lease])))];
+        [.. _notedLeases.Select(lease => (lease, _runningTime - _renewedAt[lease]))];
 
-    public void Advance(long now)
+    public void Advance(Instant now)
     {
-        _runningTime += Math.Min(now - _checkedAt, LongestGap.Ticks);
+        _runningTime += TimeSpan.Min(now - _checkedAt, LongestGap);
         _checkedAt = now;
     }
 
-    public void OnRenewalReceived(long now, long lease)
+    public void OnRenewalReceived(Instant now, long lease)
     {
         Advance(now);
         _renewedAt[lease] = _runningTime;
@@ -87,18 +88,18 @@ internal sealed class LeaseTimers
     private ImmutableArray<long> Scan(ImmutableSortedDictionary<long, NodeLease> leases)
     {
         var expired = ImmutableArray.CreateBuilder<long>();
-        _scanAt = _runningTime + Period.Ticks;
+        _scanAt = _runningTime + Period;
         foreach (var (number, lease) in leases)
         {
             _renewedAt.TryAdd(number, _runningTime); // a lease without a timer gets its full time
-            var expiry = _renewedAt[number] + lease.Duration.Ticks;
+            var expiry = _renewedAt[number] + lease.Duration;
             if (expiry <= _runningTime)
             {
                 expired.Add(number);
             }
             else
             {
-                _scanAt = Math.Min(_scanAt, expiry);
+                _scanAt = TimeSpan.Min(_scanAt, expiry);
             }
         }
 

@@ -46,18 +46,18 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor, Func<bool>? mayM
     /// <inheritdoc cref="ChangeNotifier.Events"/>
     public List<(NodeInstance To, CoordinationEvent Event)> Events => _notifier.Events;
 
-    public Instant NextDeadline => _isIdle ? new Instant(_notifier.NextDeadline) : new Instant(Math.Min(_leases.NextDeadline, _notifier.NextDeadline));
+    public Instant NextDeadline => _isIdle ? _notifier.NextDeadline : Instant.Min(_leases.NextDeadline, _notifier.NextDeadline);
 
     public void OnBecameCoordinator(Instant now, RoundNote? note)
     {
         _isIdle = false;
         _notifier.Reset();
-        _leases.Restart(now.Ticks);
-        _clock.Set(now.Ticks, TimeSpan.Zero);
+        _leases.Restart(now);
+        _clock.Set(now, TimeSpan.Zero);
         if (note is { Age.Ticks: <= TimersNote.MaxTicks } && TimersNote.Read(note.Body.Span) is { } timers)
         {
             _leases.ContinueFrom(timers, note.Age);
-            _clock.Set(now.Ticks, timers.Clock + note.Age);
+            _clock.Set(now, timers.Clock + note.Age);
         }
     }
 
@@ -71,13 +71,13 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor, Func<bool>? mayM
         }
 
         var paused = _isPaused ? _leases.PauseElapsed : TimeSpan.Zero;
-        return new TimersNote(_clock.Read(now.Ticks), paused, _leases.ListSilences()).Encode();
+        return new TimersNote(_clock.Read(now), paused, _leases.ListSilences()).Encode();
     }
 
     public void OnTick(Instant now)
     {
-        _leases.Advance(now.Ticks);
-        _notifier.NotifyWatchersIfDue(now.Ticks);
+        _leases.Advance(now);
+        _notifier.NotifyWatchersIfDue(now);
     }
 
     /// <summary>Whether a change is a lease renewal. Renewals overtake writes, so that load cannot cost a lock.</summary>
@@ -88,7 +88,7 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor, Func<bool>? mayM
         var renewedLease = OperationFormat.ReadHeader(change.Body.Span, out var hasTimeToLive);
         if (renewedLease > 0)
         {
-            _leases.OnRenewalReceived(now.Ticks, renewedLease);
+            _leases.OnRenewalReceived(now, renewedLease);
         }
 
         if (hasTimeToLive)
@@ -103,25 +103,25 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor, Func<bool>? mayM
     {
         OnTick(now);
         var current = (CoordinationState)state;
-        _clock.CatchUp(now.Ticks, current.Clock);
+        _clock.CatchUp(now, current.Clock);
         _isPaused = current.Pause > TimeSpan.Zero;
         var expired = _leases.FindExpired(current.Locks.Leases);
         var endsPause = _isPaused && _leases.PauseElapsed >= current.Pause;
-        if (expired.IsEmpty && !endsPause && !_clock.IsCommitDue(now.Ticks, current))
+        if (expired.IsEmpty && !endsPause && !_clock.IsCommitDue(now, current))
         {
             return default;
         }
 
         _clock.OnCommitProposed();
         _isIdle = false;
-        return OperationFormat.Encode(new AdvanceTime(expired, _clock.Read(now.Ticks), endsPause) { Floor = endsPause ? getFloor() : 0 });
+        return OperationFormat.Encode(new AdvanceTime(expired, _clock.Read(now), endsPause) { Floor = endsPause ? getFloor() : 0 });
     }
 
     public void OnChosen(Instant now, IRegisterState state)
     {
         var chosen = (CoordinationState)state;
         _isIdle = IsIdle(chosen);
-        _notifier.OnChosen(now.Ticks, chosen);
+        _notifier.OnChosen(now, chosen);
     }
 
     public TimeSpan? CoordinatorTimeout(IRegisterState state) => (CoordinationState)state switch

@@ -16,7 +16,7 @@ internal sealed class ReadHandler : IAnswerer
     /// <summary>How long a snapshot is kept after each of its pages.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromMinutes(1);
 
-    private readonly Dictionary<ulong, (CoordinationState State, Guid Register, long UsedAt)> _snapshots = [];
+    private readonly Dictionary<ulong, (CoordinationState State, Guid Register, Instant UsedAt)> _snapshots = [];
 
     public int SnapshotCount => _snapshots.Count;
 
@@ -33,7 +33,7 @@ internal sealed class ReadHandler : IAnswerer
     {
         foreach (var (number, (state, _, usedAt)) in _snapshots)
         {
-            var isUnused = now - new Instant(usedAt) >= Retention;
+            var isUnused = now - usedAt >= Retention;
             var retainsTooMuch = current is not null && Math.Abs(current.Store.Log.Turnover - state.Store.Log.Turnover) > MaxTurnover;
             if (isUnused || retainsTooMuch)
             {
@@ -47,7 +47,7 @@ internal sealed class ReadHandler : IAnswerer
         var answer = question.Answer(state, register);
         if (answer.Next is not null)
         {
-            _snapshots[question.Snapshot] = (state, register, now.Ticks);
+            _snapshots[question.Snapshot] = (state, register, now);
             if (_snapshots.Count > MaxSnapshots)
             {
                 _snapshots.Remove(_snapshots.MinBy(static snapshot => snapshot.Value.UsedAt).Key);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Coordination;
 
@@ -14,15 +15,15 @@ internal sealed class WatchFilter
     /// <summary>How often a node repeats what it watches. It is a little less than the time between two renewals, which wake the node.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(3);
 
-    private static readonly long Retention = 5 * Period.Ticks;
+    private static readonly TimeSpan Retention = 5 * Period;
 
-    private readonly Dictionary<NodeInstance, (ImmutableArray<WatchedName> Names, long Until)> _nodes = [];
-    private long _sweepAt;
+    private readonly Dictionary<NodeInstance, (ImmutableArray<WatchedName> Names, Instant Until)> _nodes = [];
+    private Instant _sweepAt;
 
     public int Count => _nodes.Count;
 
     /// <summary>Records what a node watches. Returns true if that differs from before, so that the node may have missed a notification.</summary>
-    public bool Set(long now, NodeInstance node, ImmutableArray<WatchedName> names)
+    public bool Set(Instant now, NodeInstance node, ImmutableArray<WatchedName> names)
     {
         if (now >= _sweepAt)
         {
@@ -43,7 +44,7 @@ internal sealed class WatchFilter
     }
 
     /// <summary>Selects the nodes that the changes between two states may concern.</summary>
-    public IEnumerable<NodeInstance> Select(long now, IEnumerable<NodeInstance> nodes, CoordinationState before, CoordinationState after)
+    public IEnumerable<NodeInstance> Select(Instant now, IEnumerable<NodeInstance> nodes, CoordinationState before, CoordinationState after)
     {
         string[]? keys = null;
         return nodes.Where(node => !_nodes.TryGetValue(node, out var known) || known.Until <= now || known.Names.Any(HasChanged));

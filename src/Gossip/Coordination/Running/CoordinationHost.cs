@@ -131,7 +131,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
             return _readHandler.AnswerPage(now, question);
         }
 
-        var haveWatchesChanged = _maintenance.Filter.Set(now.Ticks, from, inquiry.Watched);
+        var haveWatchesChanged = _maintenance.Filter.Set(now, from, inquiry.Watched);
         if (haveWatchesChanged && engine is { IsLeading: true, Known.State.Height: var version })
         {
             // Until this message, the filter may have held back a notification that the node's new watch needs.

@@ -79,7 +79,7 @@ internal sealed class NodeLocks : IAsyncDisposable
             }
 
             var now = _pump.Clock.Now;
-            var deadline = GetDeadline(now.Ticks, acquireTimeout);
+            var deadline = GetDeadline(now.Time, acquireTimeout);
             pending.RequestId = _agent.Request(now, name, terms, waits: acquireTimeout != TimeSpan.Zero, deadline);
             _locks.Add(pending.RequestId, pending);
         });
@@ -217,16 +217,16 @@ internal sealed class NodeLocks : IAsyncDisposable
         await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
-    private long GetDeadline(long now, TimeSpan acquireTimeout)
+    private Instant GetDeadline(Instant now, TimeSpan acquireTimeout)
     {
         if (acquireTimeout == Timeout.InfiniteTimeSpan)
         {
-            return long.MaxValue;
+            return Instant.Never;
         }
 
         // A request that does not wait for the lock still waits for the voters' answer.
         var timeout = acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout;
-        return now + Math.Min(timeout.Ticks, long.MaxValue / 2);
+        return now + timeout;
     }
 
     /// <summary>Refuses new requests, and fails the waiting ones. Held locks are only cancelled: they stay until their users release them.</summary>
@@ -271,11 +271,11 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         foreach (var (ticket, change, deadline) in _outbox.Changes)
         {
-            _register.Calls.RequestChange(_encode(change), new Instant(deadline), change.IsUrgent, result => OnResult(ticket, change, result));
+            _register.Calls.RequestChange(_encode(change), deadline, change.IsUrgent, result => OnResult(ticket, change, result));
         }
 
         _outbox.Clear();
-        _timer.Arm(_agent.NextDeadline);
+        _timer.Arm(_agent.NextDeadline.Ticks);
     }
 
     private void ReportUpdates()

@@ -66,7 +66,7 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
         var reply = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
         _pages[(question.Source, inquiry.Tag)] = reply;
         var page = register.Pump.WaitAsync(reply.Task, cancellationToken);
-        var startedAt = node.TimeProvider.GetTicks();
+        var startedAt = node.TimeProvider.GetInstant();
         try
         {
             for (var delay = FirstRetryDelay; !page.IsCompleted; delay *= 2)

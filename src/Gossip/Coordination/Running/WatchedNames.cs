@@ -11,7 +11,7 @@ internal sealed class WatchedNames(AgreementHost register)
     private ImmutableDictionary<WatchedName, int> _counts = ImmutableDictionary<WatchedName, int>.Empty;
     private bool _hasChanged;
     private Configuration? _announcedTo;
-    private long _announceAt;
+    private Instant _announceAt;
 
     /// <summary>Counts a watch as started or ended. Thread-safe.</summary>
     public void Update(WatchedName name, bool isStarting) => register.Pump.Post((_, _) =>
@@ -33,7 +33,7 @@ internal sealed class WatchedNames(AgreementHost register)
             return;
         }
 
-        var isDue = _hasChanged || !ReferenceEquals(voters, _announcedTo) || register.Pump.Now >= new Instant(_announceAt);
+        var isDue = _hasChanged || !ReferenceEquals(voters, _announcedTo) || register.Pump.Now >= _announceAt;
         if (!isDue)
         {
             return;
@@ -41,7 +41,7 @@ internal sealed class WatchedNames(AgreementHost register)
 
         _hasChanged = false;
         _announcedTo = voters;
-        _announceAt = (register.Pump.Now + WatchFilter.Period).Ticks;
+        _announceAt = register.Pump.Now + WatchFilter.Period;
 
         // If the names exceed a limit, an empty message asks for all notifications.
         var body = _counts.Count <= CoordinationInquiry.MaxWatched ? new CoordinationInquiry(null, [.. _counts.Keys]).Encode() : [];

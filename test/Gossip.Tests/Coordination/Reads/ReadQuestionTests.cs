@@ -100,10 +100,10 @@ public sealed class ReadQuestionTests
         var filter = new WatchFilter();
         var nodes = Enumerable.Range(1, 4).Select(static node => AgreementCluster.Life(node)).ToList();
         var lease = Apply(new OpenLease(nodes[0], CoordinationLimits.DefaultLeaseTime, "")).Number;
-        Assert.False(filter.Set(0, nodes[0], [new("b/", IsLock: false)]));
-        Assert.True(filter.Set(0, nodes[0], [new("b/", IsLock: false), new("c", IsLock: false)]));
-        filter.Set(0, nodes[1], [new("b/", IsLock: true)]);
-        filter.Set(0, nodes[2], [new("", IsLock: false)]);
+        Assert.False(filter.Set(Instant.Zero, nodes[0], [new("b/", IsLock: false)]));
+        Assert.True(filter.Set(Instant.Zero, nodes[0], [new("b/", IsLock: false), new("c", IsLock: false)]));
+        filter.Set(Instant.Zero, nodes[1], [new("b/", IsLock: true)]);
+        filter.Set(Instant.Zero, nodes[2], [new("", IsLock: false)]);
 
         Assert.Equal([0, 2, 3], Concerned(() => Set("b/1")));
         Assert.Equal([0, 2, 3], Concerned(() => Set("c")));
@@ -111,10 +111,10 @@ public sealed class ReadQuestionTests
         Assert.Equal([2, 3], Concerned(() => Enumerable.Range(0, 2 * ChangeLog.MaxCount).ToList().ForEach(_ => Set("a"))));
         Assert.Equal([1, 3], Concerned(() => Apply(new RequestLock(lease, 1, "b/", LockTerms.Exclusive, Waits: true))));
         Assert.Equal([3], Concerned(() => Apply(new RequestLock(lease, 2, "b/", LockTerms.Exclusive, Waits: true))));
-        Assert.Equal(nodes, filter.Select(TimeSpan.FromMinutes(1).Ticks, nodes, _state, _state));
+        Assert.Equal(nodes, filter.Select(Instant.Zero + TimeSpan.FromMinutes(1), nodes, _state, _state));
         for (var i = 0; i <= WatchFilter.MaxNodes; i++)
         {
-            filter.Set(0, AgreementCluster.Life(9, (ulong)i), [new("", IsLock: false)]);
+            filter.Set(Instant.Zero, AgreementCluster.Life(9, (ulong)i), [new("", IsLock: false)]);
         }
 
         Assert.Equal(WatchFilter.MaxNodes, filter.Count);
@@ -123,7 +123,7 @@ public sealed class ReadQuestionTests
         {
             var before = _state;
             change();
-            return [.. filter.Select(0, nodes, before, _state).Select(node => nodes.IndexOf(node))];
+            return [.. filter.Select(Instant.Zero, nodes, before, _state).Select(node => nodes.IndexOf(node))];
         }
     }
 
