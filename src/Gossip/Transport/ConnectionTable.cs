@@ -103,7 +103,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     /// Stops selecting a silent connection, and the peer's other connections that have been quiet for as long. They stay open, so that their frames and streams
     /// survive if the cause was only a loss of packets. Returns false if all of them were already replaced.
     /// </summary>
-    public bool TryReplace(StreamConnection silent, NodeEndpoint peer, long since)
+    public bool TryReplace(StreamConnection silent, NodeEndpoint peer, Instant since)
     {
         lock (_gate)
         {

@@ -10,12 +10,12 @@ namespace Gossip.Transport;
 /// </summary>
 internal sealed class DatagramTargets(TimeProvider time, Action<NodeEndpoint> report)
 {
-    private const long Interval = 2 * TimeSpan.TicksPerSecond;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     /// <summary>The number of reports after which all entries are dropped, so that former members do not stay. That only brings some reports forward.</summary>
     private const int MaxReports = 64 * 1024;
 
-    private readonly ConcurrentDictionary<NodeEndpoint, long> _nextReport = new();
+    private readonly ConcurrentDictionary<NodeEndpoint, Instant> _nextReport = new();
     private int _reports;
 
     public void OnSending(in NodeEndpoint to, ReadOnlySpan<byte> packet)
@@ -25,7 +25,7 @@ internal sealed class DatagramTargets(TimeProvider time, Action<NodeEndpoint> re
             return;
         }
 
-        var now = time.GetTicks();
+        var now = time.GetInstant();
         if (_nextReport.TryGetValue(to, out var next) && now < next)
         {
             return;

@@ -20,7 +20,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
     /// </summary>
     private const int MaxBlockedPorts = 4096;
 
-    private readonly ConcurrentDictionary<NodeEndpoint, long> _blocked = new();
+    private readonly ConcurrentDictionary<NodeEndpoint, Instant> _blocked = new();
 
     public ILinkOpening Dial(NodeEndpoint peer)
     {
@@ -42,7 +42,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
             _blocked.Clear();
         }
 
-        _blocked[peer] = options.TimeProvider.GetTicks();
+        _blocked[peer] = options.TimeProvider.GetInstant();
     }
 
     private async ValueTask<IByteLink> OpenAsync(NodeEndpoint peer, CancellationToken cancellationToken)

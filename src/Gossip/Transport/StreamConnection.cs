@@ -19,7 +19,6 @@ namespace Gossip.Transport;
 internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOpening opening, ConnectionTable table) : ITransportConnection
 {
     /// <summary>The timestamp of an event that has not happened.</summary>
-    private const long Never = long.MinValue;
 
     /// <summary>The size in bytes from which a write can delay a probe.</summary>
     private const int LargeWriteBytes = 32 * 1024;
@@ -47,12 +46,12 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     private bool _receivesWholeSegments;
     private bool _hasReceivedFrame;
     private bool _isHandlingFrame;
-    private long _openedAt = Never;
-    private long _lastActivityAt = Never;
-    private long _partReceivedAt = Never; // Never between frames
-    private long _writingSince = Never;
-    private long _shutDownAt = Never;
-    private long _largeWriteAt = Never;
+    private SharedInstant _openedAt = new(Instant.Never);
+    private SharedInstant _lastActivityAt = new(Instant.Never);
+    private SharedInstant _partReceivedAt = new(Instant.Never); // Never between frames
+    private SharedInstant _writingSince = new(Instant.Never);
+    private SharedInstant _shutDownAt = new(Instant.Never);
+    private SharedInstant _largeWriteAt = new(Instant.Never);
 
     public long Id => id;
 
@@ -91,9 +90,9 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
     public bool IsReceiving =>
-        Volatile.Read(ref _isHandlingFrame) || (Volatile.Read(ref _partReceivedAt) != Never && !HasExpired(ref _partReceivedAt, MaxReceiveGap));
+        Volatile.Read(ref _isHandlingFrame) || (_partReceivedAt.Value != Instant.Never && !HasExpired(_partReceivedAt.Value, MaxReceiveGap));
 
-    public bool IsLoaded => HasExpired(ref _writingSince, SlowWrite) || IsRecentLoad(ref _largeWriteAt) || IsRecentLoad(ref _partReceivedAt);
+    public bool IsLoaded => HasExpired(_writingSince.Value, SlowWrite) || IsRecentLoad(_largeWriteAt.Value) || IsRecentLoad(_partReceivedAt.Value);
 
     public bool IsStalled => !_receivesWholeSegments && Watch.IsStalled;
 
@@ -186,19 +185,19 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         // A frame that is still being handled counts as activity.
         var isHandlingFrame = Volatile.Read(ref _isHandlingFrame);
         var idleTimeout = isRedundant ? _options.RedundantIdleTimeout : _options.IdleTimeout;
-        if (HasExpired(ref _writingSince, _options.IdleTimeout))
+        if (HasExpired(_writingSince.Value, _options.IdleTimeout))
         {
             Close(new TimeoutException($"A write to the peer did not complete within {_options.IdleTimeout}. The peer may have stopped reading."));
         }
-        else if (!isHandlingFrame && HasExpired(ref _shutDownAt, _options.CloseTimeout))
+        else if (!isHandlingFrame && HasExpired(_shutDownAt.Value, _options.CloseTimeout))
         {
             Stop();
         }
-        else if (IsAccepted && !HasReceivedFrame && HasExpired(ref _openedAt, _options.FirstFrameTimeout))
+        else if (IsAccepted && !HasReceivedFrame && HasExpired(_openedAt.Value, _options.FirstFrameTimeout))
         {
             Close(new TimeoutException($"The peer sent no complete frame within {_options.FirstFrameTimeout} after it connected."));
         }
-        else if (!isHandlingFrame && Volatile.Read(ref _writingSince) == Never && HasExpired(ref _lastActivityAt, idleTimeout))
+        else if (!isHandlingFrame && _writingSince.Value == Instant.Never && HasExpired(_lastActivityAt.Value, idleTimeout))
         {
             Close(null);
         }
@@ -242,9 +241,9 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             LocalPort = link.LocalPort;
             IsMarked = link.IsMarked;
             _receivesWholeSegments = link.ReceivesWholeSegments;
-            var now = _options.TimeProvider.GetTicks();
-            Volatile.Write(ref _openedAt, now);
-            Volatile.Write(ref _lastActivityAt, now);
+            var now = _options.TimeProvider.GetInstant();
+            _openedAt.Value = now;
+            _lastActivityAt.Value = now;
             Watch.OnReceived(now);
             (IsAccepted ? ref _counters.ConnectionsAccepted : ref _counters.ConnectionsDialled).Add();
             Volatile.Write(ref _established, true);
@@ -273,11 +272,11 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
                     return;
                 }
 
-                Watch.OnReceived(_options.TimeProvider.GetTicks());
+                Watch.OnReceived(_options.TimeProvider.GetInstant());
                 decoder.Advance(count);
                 _counters.FrameBytesIn.Add(count);
                 await DeliverAsync(decoder).ConfigureAwait(false);
-                Volatile.Write(ref _partReceivedAt, decoder.IsEmpty ? Never : _options.TimeProvider.GetTicks());
+                _partReceivedAt.Value = decoder.IsEmpty ? Instant.Never : _options.TimeProvider.GetInstant();
             }
         }
         catch (OperationCanceledException) when (_isStopped)
@@ -319,7 +318,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             Volatile.Write(ref _isHandlingFrame, true);
             Volatile.Write(ref _hasReceivedFrame, true);
             await _sink.OnFrameAsync(this, packet, _stop.Token).ConfigureAwait(false);
-            Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTicks());
+            _lastActivityAt.Value = _options.TimeProvider.GetInstant();
             Volatile.Write(ref _isHandlingFrame, false);
         }
     }
@@ -337,11 +336,11 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
                     break;
                 }
 
-                Volatile.Write(ref _writingSince, _options.TimeProvider.GetTicks());
+                _writingSince.Value = _options.TimeProvider.GetInstant();
                 await link.SendAsync(batch, _stop.Token).ConfigureAwait(false);
                 CountSentFrames(batch.Span);
-                Volatile.Write(ref _lastActivityAt, _options.TimeProvider.GetTicks());
-                Volatile.Write(ref _writingSince, Never);
+                _lastActivityAt.Value = _options.TimeProvider.GetInstant();
+                _writingSince.Value = Instant.Never;
                 var (mustYield, hasRoomForBulk) = _queue.Release();
                 if (mustYield)
                 {
@@ -369,8 +368,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         }
 
         await _queue.YieldAsync().ConfigureAwait(false); // the upper layer, which is called below, must not run inside Flush
-        Volatile.Write(ref _writingSince, Never);
-        Volatile.Write(ref _shutDownAt, _options.TimeProvider.GetTicks());
+        _writingSince.Value = Instant.Never;
+        _shutDownAt.Value = _options.TimeProvider.GetInstant();
         ReportUnsent(); // without waiting for the reader, which can be busy for a long time
     }
 
@@ -378,7 +377,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     {
         if (frames.Length >= LargeWriteBytes)
         {
-            Volatile.Write(ref _largeWriteAt, _options.TimeProvider.GetTicks());
+            _largeWriteAt.Value = _options.TimeProvider.GetInstant();
         }
 
         _counters.FrameBytesOut.Add(frames.Length);
@@ -402,11 +401,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         _queue.Discard();
     }
 
-    private bool IsRecentLoad(ref long at) => Volatile.Read(ref at) != Never && !HasExpired(ref at, LoadDuration);
+    private bool IsRecentLoad(Instant at) => at != Instant.Never && !HasExpired(at, LoadDuration);
 
-    private bool HasExpired(ref long since, TimeSpan timeout)
-    {
-        var start = Volatile.Read(ref since);
-        return start != Never && _options.TimeProvider.Since(start) > timeout;
-    }
+    private bool HasExpired(Instant since, TimeSpan timeout) => since != Instant.Never && _options.TimeProvider.Since(since) > timeout;
 }

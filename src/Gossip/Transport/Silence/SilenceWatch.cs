@@ -20,22 +20,22 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
     private readonly Lock _gate = new(); // never held while calling the table or the sink
     private volatile Silence? _silence;
     private ITimer? _timer;
-    private long _receivedAt;
-    private long _doubtedAt = long.MinValue; // the peer's first trial since the last bytes arrived
+    private SharedInstant _receivedAt;
+    private SharedInstant _doubtedAt = new(Instant.LongAgo); // the peer's first trial since the last bytes arrived
     private bool _isStopped;
 
     /// <summary>Whether this node waits for bytes, and has received none for a while.</summary>
     public bool IsSilent => _silence is not null && Quiet >= SilenceRule.Threshold;
 
     /// <inheritdoc cref="ITransportConnection.IsStalled"/>
-    public bool IsStalled => IsInDoubt && table.Options.TimeProvider.Since(Volatile.Read(ref _doubtedAt)) >= StallTime;
+    public bool IsStalled => IsInDoubt && table.Options.TimeProvider.Since(_doubtedAt.Value) >= StallTime;
 
     /// <summary>Whether nothing has arrived since the peer's trial. While this node handles a frame, it reads nothing.</summary>
-    private bool IsInDoubt => !connection.IsHandlingFrame && !HasReceivedSince(Volatile.Read(ref _doubtedAt));
+    private bool IsInDoubt => !connection.IsHandlingFrame && !HasReceivedSince(_doubtedAt.Value);
 
-    private TimeSpan Quiet => table.Options.TimeProvider.Since(Volatile.Read(ref _receivedAt));
+    private TimeSpan Quiet => table.Options.TimeProvider.Since(_receivedAt.Value);
 
-    public bool HasReceivedSince(long time) => Volatile.Read(ref _receivedAt) > time;
+    public bool HasReceivedSince(Instant time) => _receivedAt.Value > time;
 
     public void OnSending()
     {
@@ -45,9 +45,9 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
         }
     }
 
-    public void OnReceived(long now)
+    public void OnReceived(Instant now)
     {
-        Volatile.Write(ref _receivedAt, now);
+        _receivedAt.Value = now;
         End(_silence);
     }
 
@@ -68,7 +68,7 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
     {
         if (!IsInDoubt)
         {
-            Volatile.Write(ref _doubtedAt, table.Options.TimeProvider.GetTicks());
+            _doubtedAt.Value = table.Options.TimeProvider.GetInstant();
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
         {
             if (_silence is null && !_isStopped)
             {
-                _silence = new Silence(table.Options.TimeProvider.GetTicks());
+                _silence = new Silence(table.Options.TimeProvider.GetInstant());
                 _timer ??= CreateTimer();
                 _timer.Change(SilenceRule.Threshold, Timeout.InfiniteTimeSpan);
             }
@@ -192,7 +192,7 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
         return peer;
     }
 
-    private void Replace(SilentPeer peer, long since)
+    private void Replace(SilentPeer peer, Instant since)
     {
         if (table.TryReplace(connection, peer.Endpoint, since))
         {
@@ -200,9 +200,9 @@ internal sealed class SilenceWatch(StreamConnection connection, ConnectionTable 
         }
     }
 
-    private sealed class Silence(long since)
+    private sealed class Silence(Instant since)
     {
-        public long Since => since;
+        public Instant Since => since;
 
         public SilenceRule Rule { get; } = new();
 

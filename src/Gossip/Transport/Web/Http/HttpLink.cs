@@ -139,7 +139,7 @@ internal sealed class HttpLink : IByteLink
 
     private async Task<HttpSegment> SendWithRetryAsync(HttpSegment segment, CancellationToken cancellationToken)
     {
-        var start = _time.GetTicks();
+        var start = _time.GetInstant();
         for (var delay = InitialRetryDelay; ; delay = 2 * delay < MaxRetryDelay ? 2 * delay : MaxRetryDelay)
         {
             try
