@@ -21,7 +21,7 @@ internal sealed class FloorMessages(SystemName step, GossipNode node, string top
     private Publication.Head? _head;
     private ulong _number;
 
-    public CallMeasurement Measure() => _service.Instruments.Find(MessageOperation.Publish, Type, topic)?.Begin(body.Length, roughStart: 0) ?? default;
+    public CallMeasurement Measure() => _service.Instruments.Find(MessageOperation.Publish, Type, topic)?.Begin(body.Length, roughStart: Instant.Zero) ?? default;
 
     public int Write(Span<byte> frame, int calls)
     {
@@ -48,7 +48,7 @@ internal sealed class FloorMessages(SystemName step, GossipNode node, string top
 
         var head = _head ?? Publication.Head.Of(CreatePublication(), ref _head);
         var receipts = new Receipts();
-        var arrival = new Arrival(MessageMode.Reliable, MessageLimits.DefaultTimeout, _service.Time.GetTicks(), receipts);
+        var arrival = new Arrival(MessageMode.Reliable, MessageLimits.DefaultTimeout, _service.Time.GetInstant(), receipts);
         using var postponed = new PostponedWork(runsHere: true);
         using var batch = MessageBatch.Begin(_service.Queue, this);
         var calls = 0;

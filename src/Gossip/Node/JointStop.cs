@@ -16,7 +16,6 @@ internal sealed partial class JointStop
     private const string Key = LoneStop.Key;
     private const string Working = "working";
     private const string Done = "done";
-    private const long Never = long.MinValue;
 
     /// <summary>The time that a .NET host gives its services by default. The other hosts have cancelled their work by then.</summary>
     private static readonly TimeSpan HostTimeout = TimeSpan.FromSeconds(30);
@@ -27,8 +26,8 @@ internal sealed partial class JointStop
     private readonly INodeContext _node;
     private readonly Lock _gate = new();
     private Task? _announcement;
-    private long _begunAt;
-    private long _hostDeadline = Never;
+    private Instant _begunAt;
+    private SharedInstant _hostDeadline = new(Instant.LongAgo);
 
     public JointStop(INodeContext node)
     {
@@ -46,7 +45,7 @@ internal sealed partial class JointStop
     /// <summary>Announces the stop when the host gets its signal, because the host's services and grains may write long before the node stops.</summary>
     public void OnHostStopping()
     {
-        Volatile.Write(ref _hostDeadline, _node.TimeProvider.GetTicks() + HostTimeout.Ticks);
+        _hostDeadline.Value = _node.TimeProvider.GetInstant() + HostTimeout;
         _ = BeginAsync();
     }
 
@@ -56,7 +55,7 @@ internal sealed partial class JointStop
         {
             if (_announcement is null)
             {
-                _begunAt = _node.TimeProvider.GetTicks();
+                _begunAt = _node.TimeProvider.GetInstant();
                 _announcement = AnnounceAsync(Key, Working);
             }
 
@@ -108,7 +107,7 @@ internal sealed partial class JointStop
             return mayWait ? view.Present.FirstOrDefault(IsDrainingBeforeSignal) : null;
         }
 
-        bool HasTime() => !nodeDeadline.IsCancellationRequested || _node.TimeProvider.GetTicks() < Volatile.Read(ref _hostDeadline);
+        bool HasTime() => !nodeDeadline.IsCancellationRequested || _node.TimeProvider.GetInstant() < _hostDeadline.Value;
     }
 
     private static string? StateOf(ClusterMember member) => member.SystemMetadata.TryGet(Key, out string? state) ? state : null;

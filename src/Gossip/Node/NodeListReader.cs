@@ -11,7 +11,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly long _startedAt = node.TimeProvider.GetTicks();
+    private readonly Instant _startedAt = node.TimeProvider.GetInstant();
     private readonly DelistedMemberFinder _delistings = new();
     private readonly VacantAddressFinder _vacancies = new(check);
     private volatile NodeList _list = new();

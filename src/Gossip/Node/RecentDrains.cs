@@ -20,7 +20,7 @@ internal sealed class RecentDrains(TimeProvider time, Func<string, string, Task>
     /// <summary>The time for the rest of a hook. A silo that gets no signal within it was drained for another reason, and may stay so for days.</summary>
     private static readonly TimeSpan SignalTime = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrentDictionary<NodeInstance, long> _drainedAt = new();
+    private readonly ConcurrentDictionary<NodeInstance, Instant> _drainedAt = new();
     private ClusterView _previous = ClusterView.Empty;
     private int _ownDrains;
 
@@ -68,9 +68,9 @@ internal sealed class RecentDrains(TimeProvider time, Func<string, string, Task>
         var hasEndedDrain = was != state && (was == SiloMetadata.Draining || state == SiloMetadata.Drained);
         if (hasEndedDrain || CountOf(before) != CountOf(now))
         {
-            _drainedAt[now.Instance] = time.GetTicks();
+            _drainedAt[now.Instance] = time.GetInstant();
         }
     }
 
-    private bool IsRecent(long drainedAt) => time.Since(drainedAt) < SignalTime;
+    private bool IsRecent(Instant drainedAt) => time.Since(drainedAt) < SignalTime;
 }

@@ -21,7 +21,7 @@ internal static class StopOrder
     /// </summary>
     public static async Task<bool> WaitForTurnAsync(INodeContext node, TimeSpan stopTimeout, CancellationToken deadline)
     {
-        var listensUntil = node.TimeProvider.GetTicks() + Math.Min(SignalTime.Ticks, stopTimeout.Ticks / 4);
+        var listensUntil = node.TimeProvider.GetInstant() + TimeSpan.Min(SignalTime, stopTimeout.DividedBy(4));
         if (Split(node.View.Local.Name) is not { } own)
         {
             return true;
@@ -44,7 +44,7 @@ internal static class StopOrder
 
         int? NumberInOwnSet(ClusterMember member) => Split(member.Name) is { } other && other.Set == own.Set ? other.Number : null;
 
-        bool MayStop(ClusterMember member) => node.TimeProvider.GetTicks() < listensUntil || SiloMetadata.IsStopping(member);
+        bool MayStop(ClusterMember member) => node.TimeProvider.GetInstant() < listensUntil || SiloMetadata.IsStopping(member);
     }
 
     private static (string Set, int Number)? Split(string name) =>

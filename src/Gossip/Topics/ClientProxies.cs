@@ -61,7 +61,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
             }
 
             proxy = FindOrAdd(context.Sender);
-            proxy.RenewedAt = host.TimeProvider.GetTicks();
+            proxy.RenewedAt = host.TimeProvider.GetInstant();
             if (page.Version > proxy.Position.Version)
             {
                 proxy.Path.IsClientStopping = AnnouncesStop(page, proxy.Position.Version);
@@ -256,7 +256,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
 
         public Task AnnounceTask { get; set; } = Task.CompletedTask;
 
-        public long RenewedAt { get; set; }
+        public Instant RenewedAt { get; set; }
 
         public bool IsForwarding => _subscriptions.Values.Any(static subscription => subscription.Consumer.Unfinished > 0);
 

@@ -67,7 +67,7 @@ internal sealed class ClientSubscriptions(INodeContext host, MessageSender sende
     public async ValueTask<MessagePayload> OnMoveAsync(MessageContext context, CancellationToken cancellationToken)
     {
         var successors = MemberList.ReadOrRefuse(context);
-        var startedAt = host.TimeProvider.GetTicks();
+        var startedAt = host.TimeProvider.GetInstant();
         lock (Gate)
         {
             if (!_isRunning || _isWithdrawing || !IsProxy(context.Sender))

@@ -15,7 +15,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
     private TaskCompletionSource? _changed;
     private int _count;
     private long _bytes;
-    private long? _fullSince; // null if it has had room since the latest read
+    private Instant? _fullSince; // null if it has had room since the latest read
 
     public int Count => _channel.Reader.Count;
 
@@ -96,9 +96,9 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
     {
         lock (_gate)
         {
-            var now = time.GetTicks();
-            var readerIsGoneAt = (_fullSince ?? now) + wait.Timeout.Ticks;
-            return TimeSpan.FromTicks(Math.Min(wait.Deadline, readerIsGoneAt) - now);
+            var now = time.GetInstant();
+            var readerIsGoneAt = (_fullSince ?? now) + wait.Timeout;
+            return Instant.Min(wait.Deadline, readerIsGoneAt) - now;
         }
     }
 
@@ -118,11 +118,11 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
                     memory.Hold(context);
                 }
 
-                _fullSince = _count < options.InboxCapacity ? null : time.GetTicks();
+                _fullSince = _count < options.InboxCapacity ? null : time.GetInstant();
                 return true;
             }
 
-            _fullSince ??= time.GetTicks(); // the byte limit is noticed only here, when a publication does not fit
+            _fullSince ??= time.GetInstant(); // the byte limit is noticed only here, when a publication does not fit
             if (LetsWait(context))
             {
                 _changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);

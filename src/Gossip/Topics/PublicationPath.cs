@@ -45,7 +45,7 @@ internal sealed class PublicationPath(INodeContext host, MessagingService messag
     /// <summary>Waiting publications resume in any order, so the first one to resume starts them all.</summary>
     private async ValueTask<PublishResult> PublishEarlyAsync(OutboundCall<SendOptions> call, CancellationToken cancellationToken)
     {
-        var started = host.TimeProvider.GetTicks();
+        var started = host.TimeProvider.GetInstant();
         var publishing = new Lazy<Task<PublishResult>>(async () =>
         {
             cancellationToken.ThrowIfCancellationRequested();

@@ -49,7 +49,7 @@ internal sealed class TopicDelivery
     {
         var time = _host.TimeProvider;
         var answer = options.Delivery == Delivery.Reliable ? new OwnAnswer() : null;
-        var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetTicks(), answer)
+        var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetInstant(), answer)
         {
             MayWait = answer is not null && !options.IsImpatient,
             Hops = options.HopsOfSend(),

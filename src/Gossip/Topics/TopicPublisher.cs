@@ -179,7 +179,7 @@ internal sealed class TopicPublisher(
         QueueGroupRoute group, Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
         var turn = NextTurn(group);
-        var deadline = host.TimeProvider.GetTicks() + options.Timeout.Ticks;
+        var deadline = host.TimeProvider.GetInstant() + options.Timeout;
         for (var attempt = 0; ; attempt++)
         {
             var node = group.Candidate(turn, attempt);
@@ -197,14 +197,14 @@ internal sealed class TopicPublisher(
             // A node that has restarted meanwhile answers as its new generation.
             var (target, outcome, error) = result.Targets[0];
             var mayFailOver = QueueGroupRoute.AllowsFailover(outcome) && attempt + 1 < group.Count;
-            var ticksForFailover = mayFailOver ? deadline - host.TimeProvider.GetTicks() : 0;
-            if (ticksForFailover <= 0)
+            var ticksForFailover = mayFailOver ? deadline - host.TimeProvider.GetInstant() : TimeSpan.Zero;
+            if (ticksForFailover <= TimeSpan.Zero)
             {
                 return new PublishedTarget(outcome is SendOutcome.Handled or SendOutcome.Failed ? target : node, group.Name, outcome, error);
             }
 
             counters.Failovers.Add();
-            options = options with { Timeout = TimeSpan.FromTicks(ticksForFailover) };
+            options = options with { Timeout = ticksForFailover };
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class ClientFanOut(INodeContext host, MessageSender sender, int 
     /// <summary>The part of the remaining time that a member waits for its clients. The rest is for the way to the member and back.</summary>
     private const double ForwardingShare = 0.9;
 
-    private readonly long _start = host.TimeProvider.GetTicks();
+    private readonly Instant _start = host.TimeProvider.GetInstant();
     private readonly ClientForwarder _local = new(host, sender);
     private readonly ConcurrentDictionary<NodeId, bool> _assigned = new() { [host.Self.Id] = true };
     private readonly ConcurrentQueue<TargetResult> _results = new();

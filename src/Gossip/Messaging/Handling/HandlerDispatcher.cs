@@ -172,7 +172,7 @@ internal sealed class HandlerDispatcher
     }
 
     /// <summary>Removes the waiting messages that would be refused at their turn. The caller answers them.</summary>
-    public List<InboundMessage> Sweep(long now)
+    public List<InboundMessage> Sweep(Instant now)
     {
         lock (_gate)
         {

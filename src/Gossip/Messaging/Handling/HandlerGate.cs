@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -67,7 +69,7 @@ internal sealed class HandlerGate(int limit)
     }
 
     /// <inheritdoc cref="WaitingMessages.TakeLate"/>
-    public void TakeLate(long now, List<InboundMessage> late) => _waiting.TakeLate(now, late);
+    public void TakeLate(Instant now, List<InboundMessage> late) => _waiting.TakeLate(now, late);
 
     /// <summary>Removes and returns the waiting messages.</summary>
     public InboundMessage[] Clear() => _waiting.TakeAll();

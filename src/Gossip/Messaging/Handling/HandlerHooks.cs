@@ -16,7 +16,7 @@ internal static class HandlerHooks
         INodeHooks hooks, TimeProvider time, MessageContext context, Func<ValueTask<MessagePayload>> run)
     {
         Exception? error = null;
-        var start = time.GetTicks();
+        var start = time.GetInstant();
         hooks.Publish(new HandlerStarted(context));
         try
         {

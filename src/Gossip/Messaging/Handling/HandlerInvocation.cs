@@ -58,7 +58,7 @@ internal sealed class HandlerInvocation(
             var context = message.Context;
             var arrival = message.Arrival;
             var series = instruments.Find(MessageOperation.Handle, context.Type, context.Topic);
-            var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetTicks();
+            var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetInstant();
             if (stopped.IsCancellationRequested || message.IsTooLate(now))
             {
                 Finish(message, stopped.IsCancellationRequested ? Answer.Refused(Refusal.Stopping) : lateRefusals.Refuse(message, now));
@@ -73,7 +73,7 @@ internal sealed class HandlerInvocation(
             var token = arrival.Cancellation?.Token ?? stopped.Token;
             var measurement = series?.Begin(context.Size, now) ?? default;
             var margin = message.Handler.Margin is { } used && TimeMargin.HasWaited(arrival, now) ? used : null;
-            var marginAtStart = margin?.For(arrival) ?? 0;
+            var marginAtStart = margin?.For(arrival) ?? TimeSpan.Zero;
             var running = (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
                 ? new ValueTask(RunObservedAsync(message, measurement, token))
                 : FinishOrAwait(message, Invoke(message.Handler, context, token), measurement, token);
@@ -132,7 +132,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Answers a message that <see cref="InboundMessage.IsTooLate"/> before its turn.</summary>
-    public void RefuseLate(in InboundMessage message, long now) => Finish(message, lateRefusals.Refuse(message, now));
+    public void RefuseLate(in InboundMessage message, Instant now) => Finish(message, lateRefusals.Refuse(message, now));
 
     /// <inheritdoc cref="Finish(NodeInstance, ulong, in Arrival, in Answer)"/>
     public void Finish(in InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
@@ -176,10 +176,10 @@ internal sealed class HandlerInvocation(
     /// <summary>Gets the node that an answer goes to. For a request that a member has forwarded to this client, that is the member.</summary>
     private static NodeInstance AnswerTarget(NodeInstance sender, AnswerPath? answers) => answers is LanePeer lane ? lane.Instance : sender;
 
-    private async ValueTask ReportEndAsync(ValueTask running, TimeMargin margin, Arrival arrival, long began, long marginAtStart)
+    private async ValueTask ReportEndAsync(ValueTask running, TimeMargin margin, Arrival arrival, Instant began, TimeSpan marginAtStart)
     {
         await running.ConfigureAwait(false);
-        margin.OnEnded(arrival, began, marginAtStart, host.TimeProvider.GetTicks());
+        margin.OnEnded(arrival, began, marginAtStart, host.TimeProvider.GetInstant());
     }
 
     private bool IsObserved => GossipTracing.HasListeners || host.Hooks.WantsHandlers();

@@ -13,7 +13,7 @@ internal sealed class OpenRequests
     private readonly DeadlineQueue<Request> _deadlines = new();
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
-    private long _timerDueAt = long.MaxValue;
+    private Instant _timerDueAt = Instant.Never;
 
     public OpenRequests(TimeProvider time)
     {
@@ -26,9 +26,9 @@ internal sealed class OpenRequests
         static task => _ = task.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
     /// <summary>Creates the token source of a request. It fires when the sender cancels the request, the timeout expires, or the node stops.</summary>
-    public CancellationTokenSource Open(in RequestKey key, long arrived, TimeSpan timeout)
+    public CancellationTokenSource Open(in RequestKey key, Instant arrived, TimeSpan timeout)
     {
-        var request = new Request(key) { Deadline = arrived + timeout.Ticks };
+        var request = new Request(key) { Deadline = (arrived + timeout).Ticks };
         lock (_gate)
         {
             // A sender that has dropped its state for this node reuses sequence numbers.
@@ -40,7 +40,7 @@ internal sealed class OpenRequests
             }
 
             _deadlines.Add(request);
-            Arm(request.Deadline);
+            Arm(new Instant(request.Deadline));
         }
 
         return request.Source;
@@ -84,8 +84,8 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            CancelUntil(long.MaxValue);
-            _timerDueAt = long.MinValue; // no deadline is earlier, so the timer is never used again
+            CancelUntil(Instant.Never);
+            _timerDueAt = Instant.LongAgo; // no deadline is earlier, so the timer is never used again
             _timer.Dispose();
         }
     }
@@ -94,23 +94,23 @@ internal sealed class OpenRequests
     {
         lock (_gate)
         {
-            if (_timerDueAt != long.MinValue)
+            if (_timerDueAt != Instant.LongAgo)
             {
-                _timerDueAt = long.MaxValue;
-                Arm(CancelUntil(_time.GetTicks()));
+                _timerDueAt = Instant.Never;
+                Arm(CancelUntil(_time.GetInstant()));
             }
         }
     }
 
     /// <summary>Cancels the requests whose deadline is at or before <paramref name="time"/>. Returns the earliest remaining deadline.</summary>
-    private long CancelUntil(long time)
+    private Instant CancelUntil(Instant time)
     {
-        while (_deadlines.TryPeekExpired(time, out var request))
+        while (_deadlines.TryPeekExpired(time.Ticks, out var request))
         {
             Abandon(request);
         }
 
-        return _deadlines.EarliestDeadline;
+        return new Instant(_deadlines.EarliestDeadline);
     }
 
     private void Abandon(Request request)
@@ -120,12 +120,12 @@ internal sealed class OpenRequests
         Cancel(request.Source);
     }
 
-    private void Arm(long deadline)
+    private void Arm(Instant deadline)
     {
         if (deadline < _timerDueAt)
         {
             _timerDueAt = deadline;
-            _timer.FireAfter(TimeSpan.FromTicks(deadline - _time.GetTicks()));
+            _timer.FireAfter(deadline - _time.GetInstant());
         }
     }
 

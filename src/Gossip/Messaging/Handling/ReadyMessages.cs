@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
@@ -67,7 +68,7 @@ internal sealed class ReadyMessages
     }
 
     /// <summary>Removes the messages that would be refused at their turn.</summary>
-    public List<InboundMessage> TakeLate(long now)
+    public List<InboundMessage> TakeLate(Instant now)
     {
         List<InboundMessage> late = [];
         foreach (var group in AllGroups())

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>Messages that wait for one gate or one group of slots, oldest first. Guarded by the lock of <see cref="HandlerDispatcher"/>.</summary>
@@ -25,7 +27,7 @@ internal sealed class WaitingMessages
     }
 
     /// <summary>Moves the messages that would be refused at their turn to a list. One with a short timeout can stand behind others that have time.</summary>
-    public void TakeLate(long now, List<InboundMessage> late)
+    public void TakeLate(Instant now, List<InboundMessage> late)
     {
         for (var unseen = _messages.Count; unseen > 0; unseen--)
         {

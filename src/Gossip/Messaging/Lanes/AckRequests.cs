@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -13,30 +15,30 @@ internal sealed class AckRequests(LaneOutbox outbox)
     /// <summary>Whether the next packet must ask for an acknowledgement.</summary>
     public bool MustAsk { get; set; }
 
-    public long AskAt { get; private set; } = long.MaxValue;
+    public Instant AskAt { get; private set; } = Instant.Never;
 
     /// <summary>Asks now, and plans the next request. Returns true when another connection should be tried.</summary>
-    public bool Ask(long now)
+    public bool Ask(Instant now)
     {
         _unanswered++;
         MustAsk = true;
-        AskAt = now + RetrySchedule.AfterNoAnswer(_unanswered + 1).Ticks;
+        AskAt = now + RetrySchedule.AfterNoAnswer(_unanswered + 1);
         return _unanswered >= MaxUnanswered;
     }
 
     public void OnArrival() => _unanswered = 0;
 
-    public void OnPacketSent(bool hasFrame, long now)
+    public void OnPacketSent(bool hasFrame, Instant now)
     {
         MustAsk = false;
-        if (hasFrame && AskAt == long.MaxValue)
+        if (hasFrame && AskAt == Instant.Never)
         {
             Restart(now);
         }
     }
 
     /// <summary>Starts waiting for an acknowledgement afresh.</summary>
-    public void Restart(long now) => outbox.WakeBy(AskAt = now + RetrySchedule.AfterNoAnswer(1).Ticks);
+    public void Restart(Instant now) => outbox.WakeBy(AskAt = now + RetrySchedule.AfterNoAnswer(1));
 
-    public void Stop() => AskAt = long.MaxValue;
+    public void Stop() => AskAt = Instant.Never;
 }

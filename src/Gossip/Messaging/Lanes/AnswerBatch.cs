@@ -15,7 +15,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
     private static readonly TimeSpan Delay = TimeSpan.FromMicroseconds(250);
 
     private readonly NumberRanges _handled = new(AnswerFields.MaxCount); // messages that were handled, and whose answers are not in a frame yet
-    private long _endsAt; // valid while WakeAt is set
+    private Instant _endsAt; // valid while WakeAt is set
     private int _unsent; // the number of answers added since the last packet was sent
     private bool _isDue;
 
@@ -23,7 +23,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
     public bool HasDueReceipts => _isDue && !_handled.IsEmpty;
 
     /// <summary>The time at which the host's timer ends the batch, in case the next handler runs for a long time.</summary>
-    public long WakeAt { get; private set; } = long.MaxValue;
+    public Instant WakeAt { get; private set; } = Instant.Never;
 
     private bool HasRoomForReceipt => lane.AnswerBytes < context.Limits.ReplyBytesPerNode + BytesForReceipts;
 
@@ -42,7 +42,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
             return false;
         }
 
-        return !mayDefer || WakeAt == long.MaxValue || unsent % AnswersPerClockRead == 1;
+        return !mayDefer || WakeAt == Instant.Never || unsent % AnswersPerClockRead == 1;
     }
 
     public void AddHandled(ulong sequence)
@@ -73,12 +73,12 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
     }
 
     /// <summary>Makes the answers due. With <paramref name="mayDefer"/>, returns false instead while the batch is young.</summary>
-    public bool TryEnd(bool mayDefer, long now)
+    public bool TryEnd(bool mayDefer, Instant now)
     {
-        if (mayDefer && WakeAt == long.MaxValue)
+        if (mayDefer && WakeAt == Instant.Never)
         {
-            _endsAt = now + Delay.Ticks;
-            WakeAt = now + BlockingCheck.DelayAt(now).Ticks;
+            _endsAt = now + Delay;
+            WakeAt = now + BlockingCheck.DelayAt(now.Ticks);
             outbox.WakeBy(WakeAt);
         }
 
@@ -90,12 +90,12 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
     /// <summary>Makes the answers due, if there are any.</summary>
     public void End() => _isDue |= _unsent > 0;
 
-    public void OnTimer(long now)
+    public void OnTimer(Instant now)
     {
         if (now >= WakeAt)
         {
             _isDue = true;
-            WakeAt = long.MaxValue;
+            WakeAt = Instant.Never;
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
 
         _handled.Clear();
         _isDue = false;
-        WakeAt = long.MaxValue;
+        WakeAt = Instant.Never;
         _unsent = 0;
     }
 

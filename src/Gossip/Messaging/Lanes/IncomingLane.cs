@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>The result of checking a received packet against the state of its lane (<see cref="IncomingLane"/>).</summary>
@@ -43,7 +45,7 @@ internal sealed class IncomingLane(LaneOutbox outbox)
 
     public bool MustAcknowledge { get; private set; }
 
-    public long AcknowledgeAt { get; private set; } = long.MaxValue;
+    public Instant AcknowledgeAt { get; private set; } = Instant.Never;
 
     /// <summary>The fields of the next outgoing header that describe this lane.</summary>
     public LaneHeader Acknowledgement => _refused.Lane == 0
@@ -60,7 +62,7 @@ internal sealed class IncomingLane(LaneOutbox outbox)
     }
 
     /// <summary>Checks a packet that has <paramref name="size"/> bytes after its header.</summary>
-    public LaneArrival Accept(in LaneHeader header, int size, long now)
+    public LaneArrival Accept(in LaneHeader header, int size, Instant now)
     {
         if (header.Lane < _id || (header.Lane > _id && header.IsEstablished))
         {
@@ -91,7 +93,7 @@ internal sealed class IncomingLane(LaneOutbox outbox)
         if (arrival == LaneArrival.Next)
         {
             _receivedUpTo++;
-            outbox.WakeBy(AcknowledgeAt = AcknowledgeAt == long.MaxValue ? now + AcknowledgementDelay.Ticks : AcknowledgeAt);
+            outbox.WakeBy(AcknowledgeAt = AcknowledgeAt == Instant.Never ? now + AcknowledgementDelay : AcknowledgeAt);
         }
 
         return arrival;
@@ -100,14 +102,14 @@ internal sealed class IncomingLane(LaneOutbox outbox)
     /// <summary>Counts reliable messages that this node has finished with, whatever their outcome. The sender uses the count for flow control.</summary>
     public void Finish(ulong messages) => _finished += messages;
 
-    public void OnTimer(long now)
+    public void OnTimer(Instant now)
     {
         if (now >= AcknowledgeAt)
         {
             MustAcknowledge = true;
-            AcknowledgeAt = long.MaxValue;
+            AcknowledgeAt = Instant.Never;
         }
     }
 
-    public void OnAcknowledgementSent() => (MustAcknowledge, _refused, _unacknowledgedBytes, AcknowledgeAt) = (false, default, 0, long.MaxValue);
+    public void OnAcknowledgementSent() => (MustAcknowledge, _refused, _unacknowledgedBytes, AcknowledgeAt) = (false, default, 0, Instant.Never);
 }

@@ -13,7 +13,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     private const long MaxPostedBytes = 64L << 20;
 
     /// <summary>The largest difference between the deadlines of posted messages that share a call.</summary>
-    private const long SharedDeadlineTicks = TimeSpan.TicksPerMillisecond;
+    private static readonly TimeSpan MaxDeadlineGap = TimeSpan.FromMilliseconds(1);
 
     private readonly WaitingCalls _waiting = new();
     private readonly DeadlineQueue<PendingCall> _deadlines = new();
@@ -28,7 +28,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     public Answer NoMemory => Answer.Refused(_noMemoryReason ??= Refusal.SlowNode(context.Describe(target)));
 
     /// <summary>No call times out before this time.</summary>
-    public long EarliestDeadline { get; private set; } = long.MaxValue;
+    public Instant EarliestDeadline { get; private set; } = Instant.Never;
 
     /// <summary>The number of messages and requests that wait for their outcome.</summary>
     public int Count { get; private set; }
@@ -62,7 +62,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         }
 
         Count++;
-        call.Deadline = time.Now + call.Timeout.Ticks;
+        call.Deadline = (time.Now + call.Timeout).Ticks;
         ScheduleTimeout(call);
         if (hasSlot && ahead is null && HasRoomFor(call))
         {
@@ -90,12 +90,12 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         }
 
         var number = lane.Add(message, MessageMode.Reliable, time);
-        var deadline = time.Now + timeout.Ticks;
+        var deadline = time.Now + timeout;
         Count++;
         window.OnSent();
         context.Counters.Sent.Add();
         if (_started.Find(_lastPosted) is { Length: < CallRing.MaxLength } last && last.Number + (ulong)last.Length == number
-            && lane.IsInLastFrame(last.Number) && deadline - last.Deadline is >= 0 and < SharedDeadlineTicks)
+            && lane.IsInLastFrame(last.Number) && deadline >= new Instant(last.Deadline) && deadline < new Instant(last.Deadline) + MaxDeadlineGap)
         {
             last.Length++;
             last.Unanswered++;
@@ -104,7 +104,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
 
         var call = _sparePosts.TryPop(out var spare) ? spare : new PostedCall();
         call.Number = number;
-        call.Deadline = deadline;
+        call.Deadline = deadline.Ticks;
         call.Length = 1;
         call.Unanswered = 1;
         _lastPosted = number;
@@ -175,14 +175,14 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     }
 
     /// <summary>Ends the calls that have timed out. <paramref name="hasFailures"/> is whether the latest transmission failed.</summary>
-    public void Expire(long now, bool hasFailures)
+    public void Expire(Instant now, bool hasFailures)
     {
-        while (_deadlines.TryPeekExpired(now, out var call))
+        while (_deadlines.TryPeekExpired(now.Ticks, out var call))
         {
             Withdraw(call, OutcomeAtTimeout(call, hasFailures));
         }
 
-        EarliestDeadline = _deadlines.EarliestDeadline;
+        EarliestDeadline = new Instant(_deadlines.EarliestDeadline);
     }
 
     /// <summary>Ends the calls with <see cref="PendingCall.FailsFast"/> that have certainly not reached the network.</summary>
@@ -330,9 +330,9 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     private void ScheduleTimeout(PendingCall call)
     {
         _deadlines.Add(call);
-        if (call.Deadline < EarliestDeadline)
+        if (new Instant(call.Deadline) < EarliestDeadline)
         {
-            outbox.WakeBy(EarliestDeadline = call.Deadline);
+            outbox.WakeBy(EarliestDeadline = new Instant(call.Deadline));
         }
     }
 

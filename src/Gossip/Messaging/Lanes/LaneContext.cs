@@ -1,9 +1,11 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>The time, as passed to the calls into a <see cref="LaneEngine"/> that can write a message.</summary>
 /// <param name="Now">Monotonic ticks.</param>
 /// <param name="UtcTicks">The wall time, which becomes the creation time of messages.</param>
-internal readonly record struct LaneTime(long Now, long UtcTicks);
+internal readonly record struct LaneTime(Instant Now, long UtcTicks);
 
 /// <summary>
 /// The limits and numbers that all lanes of a node share. Each call takes one of the <see cref="MessagingOptions.MaxPending"/> slots. Thread-safe.

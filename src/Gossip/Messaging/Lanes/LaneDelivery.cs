@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>Reacts to the fate of the frames that a <see cref="LaneEngine"/> has sent: acknowledged, lost, refused or not sent. Not thread-safe.</summary>
@@ -13,7 +15,7 @@ internal sealed class LaneDelivery(
     private bool AwaitsAcknowledgement => outgoing.HasFramesInFlight || !window.HasSpace;
 
     /// <summary>Asks for an acknowledgement if one is owed. Returns true when the other node is silent.</summary>
-    public bool RequestAcknowledgement(long now)
+    public bool RequestAcknowledgement(Instant now)
     {
         if (!AwaitsAcknowledgement)
         {
@@ -25,7 +27,7 @@ internal sealed class LaneDelivery(
         return ackRequests.Ask(now);
     }
 
-    public void OnAcknowledged(in LaneHeader header, long now)
+    public void OnAcknowledged(in LaneHeader header, Instant now)
     {
         if (header.IsRefusal)
         {
@@ -53,7 +55,7 @@ internal sealed class LaneDelivery(
     }
 
     /// <summary>Handles a packet that did not reach the network. Returns false when that failure was already known from another packet.</summary>
-    public bool OnFailure(ulong stamp, bool isClosed, long now)
+    public bool OnFailure(ulong stamp, bool isClosed, Instant now)
     {
         var isNew = !isClosed && outgoing.OnFailure(stamp);
         if (isNew)

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -18,7 +20,7 @@ internal sealed class LaneEngine
     private readonly StallDetector _stall;
     private readonly LaneDelivery _delivery;
     private Answer? _closeReason;
-    private long _lastUsedAt;
+    private Instant _lastUsedAt;
 
     public LaneEngine(LaneContext context, NodeInstance target)
     {
@@ -43,7 +45,7 @@ internal sealed class LaneEngine
     public LaneTransmitter Transmitter { get; }
 
     /// <summary>The time of the last packet or call. Null while a call awaits its outcome or a transmission is in progress.</summary>
-    public long? IdleSince => Calls.IsEmpty && !Transmitter.IsTransmitting ? _lastUsedAt : null;
+    public Instant? IdleSince => Calls.IsEmpty && !Transmitter.IsTransmitting ? _lastUsedAt : null;
 
     /// <inheritdoc cref="LaneCalls.HasRoomToPost"/>
     public bool HasRoomToPost => !IsClosed && Calls.HasRoomToPost;
@@ -145,7 +147,7 @@ internal sealed class LaneEngine
     }
 
     /// <summary>Closes an engine that has been idle since a time, and returns the numbers for its successor. Otherwise returns null.</summary>
-    public LaneNumbers? TryRetire(long idleSince)
+    public LaneNumbers? TryRetire(Instant idleSince)
     {
         if (IdleSince is not { } since || since > idleSince)
         {
@@ -169,7 +171,7 @@ internal sealed class LaneEngine
     /// Handles the header of a packet that has <paramref name="size"/> more bytes. Returns true when the host must handle those bytes, because they are the
     /// next frame. In any case, the host then calls <see cref="OnPacketRead"/>.
     /// </summary>
-    public bool OnHeader(in LaneHeader header, int size, long now)
+    public bool OnHeader(in LaneHeader header, int size, Instant now)
     {
         if (IsClosed || header.RefusesTarget)
         {
@@ -218,7 +220,7 @@ internal sealed class LaneEngine
     }
 
     /// <summary>Sends the recorded answers. With <paramref name="mayDefer"/>, they may wait briefly for more.</summary>
-    public void SendAnswers(bool mayDefer, long now)
+    public void SendAnswers(bool mayDefer, Instant now)
     {
         if (Answers.TryEnd(mayDefer, now))
         {
@@ -227,14 +229,14 @@ internal sealed class LaneEngine
     }
 
     /// <inheritdoc cref="AnswerPath.SendSoon"/>
-    public void SendAnswersSoon(long now)
+    public void SendAnswersSoon(Instant now)
     {
         Answers.End();
         Transmitter.Request(LaneUrgency.Deferred, now);
     }
 
     /// <summary>Resends the answers that the other node has not acknowledged, because this node is stopping.</summary>
-    public void ResendAnswers(long now)
+    public void ResendAnswers(Instant now)
     {
         if (_out.HasFramesInFlight && _out.HasAnswers)
         {
@@ -247,17 +249,17 @@ internal sealed class LaneEngine
     // The network and the timer.
 
     /// <inheritdoc cref="LaneDelivery.OnFailure"/>
-    public bool OnFailure(ulong stamp, long now) => _delivery.OnFailure(stamp, IsClosed, now);
+    public bool OnFailure(ulong stamp, Instant now) => _delivery.OnFailure(stamp, IsClosed, now);
 
     /// <summary>Handles the loss of the connection, on which packets in flight may have been lost.</summary>
-    public void OnDisconnected(long now)
+    public void OnDisconnected(Instant now)
     {
         _ackRequests.MustAsk = _out.HasFramesInFlight;
         Transmitter.Request(LaneUrgency.Deferred, now);
     }
 
     /// <summary>Handles the move to a path that works. The answer to a request for an acknowledgement shows which frames the former path has lost.</summary>
-    public void OnPathChanged(long now)
+    public void OnPathChanged(Instant now)
     {
         _stall.Restart(now);
         _backoff.OnArrival();
@@ -269,7 +271,7 @@ internal sealed class LaneEngine
     /// <summary>Runs the due deadlines and delays. Returns true when the other node is silent, so that the host should try another connection.</summary>
     public bool OnTimer(LaneTime time)
     {
-        Outbox.WakeAt = long.MaxValue;
+        Outbox.WakeAt = Instant.Never;
         if (IsClosed)
         {
             return false;
@@ -301,7 +303,7 @@ internal sealed class LaneEngine
         Outbox.WakeBy(_in.AcknowledgeAt);
         Outbox.WakeBy(Answers.WakeAt);
         Outbox.WakeBy(_ackRequests.AskAt);
-        Outbox.WakeBy(_out.HasUnsent && _backoff.ResumeAt > now ? _backoff.ResumeAt : long.MaxValue);
+        Outbox.WakeBy(_out.HasUnsent && _backoff.ResumeAt > now ? _backoff.ResumeAt : Instant.Never);
         return isSilent;
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
@@ -57,7 +58,7 @@ internal sealed class LaneFrame(int size)
     public ulong Created { get; set; }
 
     /// <summary>The time at which the first message or request was added, on the monotonic clock.</summary>
-    public long Opened { get; set; }
+    public Instant Opened { get; set; }
 
     /// <summary>The stamp of the frame's latest transmission. Each transmission on a lane gets a new, higher stamp.</summary>
     public ulong Stamp { get; set; }

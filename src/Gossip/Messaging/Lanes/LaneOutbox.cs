@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -46,9 +48,9 @@ internal sealed class LaneOutbox
     public ref LaneEffects Effects => ref _effects;
 
     /// <summary>The time at which the host must call <see cref="LaneEngine.OnTimer"/>. Only that call makes it later.</summary>
-    public long WakeAt { get; set; } = long.MaxValue;
+    public Instant WakeAt { get; set; } = Instant.Never;
 
-    public void WakeBy(long due)
+    public void WakeBy(Instant due)
     {
         if (due < WakeAt)
         {

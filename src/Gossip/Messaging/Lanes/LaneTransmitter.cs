@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Wire;
 
 namespace Gossip.Messaging;
@@ -26,7 +27,7 @@ internal sealed class LaneTransmitter(
     public void Close() => _isClosed = true;
 
     /// <summary>Asks the host to send, unless it is already doing so or there is nothing to send.</summary>
-    public void Request(LaneUrgency urgency, long now)
+    public void Request(LaneUrgency urgency, Instant now)
     {
         if (!IsTransmitting && HasWork(now))
         {
@@ -36,7 +37,7 @@ internal sealed class LaneTransmitter(
     }
 
     /// <summary>Takes the next packet to send. If it has a frame, call <see cref="LaneFrame.EndSending"/> afterwards.</summary>
-    public bool TryTakePacket(in PacketHeader header, long now, out LanePacket packet)
+    public bool TryTakePacket(in PacketHeader header, Instant now, out LanePacket packet)
     {
         packet = default;
         if (_isClosed)
@@ -74,9 +75,9 @@ internal sealed class LaneTransmitter(
         WriteHeaders(new byte[LaneFrame.HeaderRoom], header, frame: null, stamp: 0, isAckRequested, probe).ToArray();
 
     /// <summary>Returns true when the host must take more packets. Otherwise the engine asks again when it has some.</summary>
-    public bool End(long now) => IsTransmitting = HasWork(now);
+    public bool End(Instant now) => IsTransmitting = HasWork(now);
 
-    private bool HasWork(long now)
+    private bool HasWork(Instant now)
     {
         if (_isClosed)
         {

@@ -96,7 +96,7 @@ internal sealed class OutgoingLane(ulong id)
             frame.Opened = time.Now;
             frame.Created = (ulong)time.UtcTicks;
         }
-        else if (time.Now - frame.Opened >= TimeSpan.TicksPerMillisecond)
+        else if (time.Now - frame.Opened >= TimeSpan.FromMilliseconds(1))
         {
             created = (ulong)time.UtcTicks;
         }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -6,11 +8,11 @@ namespace Gossip.Messaging;
 internal sealed class StallDetector(LaneOutbox outbox)
 {
     /// <summary>Long enough for an answer to the first of the <see cref="AckRequests"/>, and short enough for two probes in three seconds.</summary>
-    private const long IntervalTicks = TimeSpan.TicksPerSecond;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private ulong _awaitedStamp;
     private ulong _acknowledgedStamp;
-    private long _probeAt = long.MaxValue;
+    private Instant _probeAt = Instant.Never;
 
     public bool IsStalled { get; private set; }
 
@@ -18,16 +20,16 @@ internal sealed class StallDetector(LaneOutbox outbox)
     public int StalledSeconds { get; private set; }
 
     /// <summary>Records a packet that the other node must acknowledge.</summary>
-    public void OnSent(ulong stamp, long now)
+    public void OnSent(ulong stamp, Instant now)
     {
         _awaitedStamp = stamp;
-        if (_probeAt == long.MaxValue)
+        if (_probeAt == Instant.Never)
         {
-            outbox.WakeBy(_probeAt = now + IntervalTicks);
+            outbox.WakeBy(_probeAt = now + Interval);
         }
     }
 
-    public void OnAcknowledged(ulong highestStamp, long now)
+    public void OnAcknowledged(ulong highestStamp, Instant now)
     {
         if (highestStamp > _acknowledgedStamp)
         {
@@ -37,20 +39,20 @@ internal sealed class StallDetector(LaneOutbox outbox)
         }
     }
 
-    public void Restart(long now)
+    public void Restart(Instant now)
     {
         IsStalled = false;
-        outbox.WakeBy(_probeAt = _awaitedStamp > _acknowledgedStamp ? now + IntervalTicks : long.MaxValue);
+        outbox.WakeBy(_probeAt = _awaitedStamp > _acknowledgedStamp ? now + Interval : Instant.Never);
     }
 
     /// <summary>Asks for a probe if one is due. One is sent even if no call waits any more, or calls with short timeouts would never find a path.</summary>
-    public void OnTimer(long now, bool isAwaited)
+    public void OnTimer(Instant now, bool isAwaited)
     {
         if (now >= _probeAt)
         {
             IsStalled = outbox.Effects.MustProbe = true;
             StalledSeconds++;
-            _probeAt = isAwaited ? now + IntervalTicks : long.MaxValue;
+            _probeAt = isAwaited ? now + Interval : Instant.Never;
         }
 
         outbox.WakeBy(_probeAt);

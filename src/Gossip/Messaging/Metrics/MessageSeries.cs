@@ -17,7 +17,7 @@ internal sealed class MessageSeries(INodeContext host, SafeInstrument<double> du
 
     private long _count;
     private long _sampledUpTo = FullRate;
-    private long _secondEndsAt = long.MinValue;
+    private Instant _secondEndsAt = Instant.LongAgo;
 
     /// <summary>The type of the first call. Others can differ, if they share the label of all types beyond the limit.</summary>
     public required int Type { get; init; }
@@ -36,15 +36,15 @@ internal sealed class MessageSeries(INodeContext host, SafeInstrument<double> du
     public bool CountCall() => IsInSample(Interlocked.Increment(ref _count));
 
     /// <summary>Counts a call. Only a sampled call reads the clock. Another one, if it fails, counts from <paramref name="roughStart"/>.</summary>
-    public CallMeasurement Begin(int size, long roughStart) =>
-        CountCall() ? new(this, host.TimeProvider.GetTicks(), size, IsSampled: true) : new(this, roughStart, size, IsSampled: false);
+    public CallMeasurement Begin(int size, Instant roughStart) =>
+        CountCall() ? new(this, host.TimeProvider.GetInstant(), size, IsSampled: true) : new(this, roughStart, size, IsSampled: false);
 
-    public void Record(long started, int size, string? error)
+    public void Record(Instant started, int size, string? error)
     {
-        var now = host.TimeProvider.GetTicks();
+        var now = host.TimeProvider.GetInstant();
         if (now >= _secondEndsAt)
         {
-            _secondEndsAt = now + TimeSpan.TicksPerSecond;
+            _secondEndsAt = now + TimeSpan.FromSeconds(1);
             _sampledUpTo = Count + FullRate;
         }
 
@@ -55,17 +55,17 @@ internal sealed class MessageSeries(INodeContext host, SafeInstrument<double> du
             all.Add("error.type", error);
         }
 
-        durations.Record(TimeSpan.FromTicks(now - started).TotalSeconds, all);
+        durations.Record((now - started).TotalSeconds, all);
     }
 
     private bool IsInSample(long number) => number <= _sampledUpTo || number % Stride == 0;
 }
 
 /// <summary>A running call of a <see cref="MessageSeries"/>. The default value measures nothing.</summary>
-internal readonly record struct CallMeasurement(MessageSeries? Series, long Started, int Size, bool IsSampled)
+internal readonly record struct CallMeasurement(MessageSeries? Series, Instant Started, int Size, bool IsSampled)
 {
     /// <summary>Takes over the duty to end a measurement. A sampled one stays, because its exemplar needs the execution context of the caller.</summary>
-    public static CallMeasurement TakeOver(ref CallMeasurement measurement, long now)
+    public static CallMeasurement TakeOver(ref CallMeasurement measurement, Instant now)
     {
         if (measurement.IsSampled)
         {

@@ -65,7 +65,7 @@ public static class MiddlewareExtensions
         ArgumentNullException.ThrowIfNull(logger);
         return messages.Use(async (context, next, cancellationToken) =>
         {
-            var start = messages.Service.Time.GetTicks();
+            var start = messages.Service.Time.GetInstant();
             try
             {
                 var reply = await next(context, cancellationToken).ConfigureAwait(false);
@@ -101,7 +101,7 @@ public static class MiddlewareExtensions
         var durations = new SafeInstrument<double>(histogram, messages.Service.Logger);
         return messages.Use(async (context, next, cancellationToken) =>
         {
-            var start = messages.Service.Time.GetTicks();
+            var start = messages.Service.Time.GetInstant();
             string? error = null;
             try
             {

@@ -11,7 +11,7 @@ internal sealed class LateRefusals(INodeContext host, Func<string> describeNode)
     private readonly Throttle _warnings = new(host.TimeProvider, TimeSpan.FromMinutes(1));
 
     /// <summary>Gets the answer to a message that <see cref="InboundMessage.IsTooLate"/>.</summary>
-    public Answer Refuse(in InboundMessage message, long now)
+    public Answer Refuse(in InboundMessage message, Instant now)
     {
         if (message.Arrival.IsExpired(now))
         {

@@ -34,7 +34,7 @@ internal sealed class QueueSweeper
 
     private void Sweep()
     {
-        var now = _time.GetTicks();
+        var now = _time.GetInstant();
         HashSet<AnswerPath?> outlets = [];
         foreach (var message in _dispatcher.Sweep(now))
         {

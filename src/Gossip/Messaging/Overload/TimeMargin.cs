@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>
@@ -23,21 +25,21 @@ internal sealed class TimeMargin
 
     private readonly Lock _gate = new();
     private volatile Size? _size;
-    private long _neededAt; // when a call last took half of the margin, or changed it
-    private long _longestSince;
+    private Instant _neededAt; // when a call last took half of the margin, or changed it
+    private TimeSpan _longestCall;
 
     /// <summary>
     /// Whether a message has waited long enough that its late end may grow the margin. False for a best-effort message, which has no timeout.
     /// </summary>
-    public static bool HasWaited(in Arrival arrival, long now) => arrival.Answers is not null && now - arrival.Arrived > StepOf(arrival);
+    public static bool HasWaited(in Arrival arrival, Instant now) => arrival.Answers is not null && now - arrival.Arrived > StepOf(arrival);
 
-    /// <summary>Gets the margin of a message in ticks. Late calls with one timeout must not take most of a much shorter or much longer one.</summary>
-    public long For(in Arrival arrival) => _size is { } size ? Math.Min(size.Ticks, (long)Math.Round(arrival.Timeout.Ticks * size.Share)) : 0;
+    /// <summary>Gets the margin of a message. Late calls with one timeout must not take most of a much shorter or much longer one.</summary>
+    public TimeSpan For(in Arrival arrival) => _size is { } size ? TimeSpan.Min(size.Time, TimeSpan.FromTicks((long)Math.Round(arrival.Timeout.Ticks * size.Share))) : TimeSpan.Zero;
 
-    public bool Refuses(in Arrival arrival, long now)
+    public bool Refuses(in Arrival arrival, Instant now)
     {
         var margin = For(arrival);
-        return margin > 0 && arrival.Answers is not null && arrival.Deadline - now < margin + StepOf(arrival);
+        return margin > TimeSpan.Zero && arrival.Answers is not null && arrival.Deadline - now < margin + StepOf(arrival);
     }
 
     /// <summary>Doubles the margin if the call of a message that has waited has ended too late. Shrinks it while calls leave most of it unused.</summary>
@@ -45,11 +47,11 @@ internal sealed class TimeMargin
     /// <param name="began">The start of its call.</param>
     /// <param name="marginAtStart">The margin that has let it begin. All calls that have failed under one margin double it only once.</param>
     /// <param name="now">The end of its call.</param>
-    public void OnEnded(in Arrival arrival, long began, long marginAtStart, long now)
+    public void OnEnded(in Arrival arrival, Instant began, TimeSpan marginAtStart, Instant now)
     {
-        var timeForAnswer = marginAtStart == 0 ? 0 : StepOf(arrival);
+        var timeForAnswer = marginAtStart == TimeSpan.Zero ? TimeSpan.Zero : StepOf(arrival);
         var isTooLate = now + timeForAnswer >= arrival.Deadline;
-        var isDueToWaiting = now - began < arrival.Timeout.Ticks;
+        var isDueToWaiting = now - began < arrival.Timeout;
         lock (_gate)
         {
             if (isTooLate && isDueToWaiting)
@@ -66,43 +68,43 @@ internal sealed class TimeMargin
 
     public void OnNothingWaits() => _size = null;
 
-    private static long StepOf(in Arrival arrival) => (long)(arrival.Timeout.Ticks * Step);
+    private static TimeSpan StepOf(in Arrival arrival) => TimeSpan.FromTicks((long)(arrival.Timeout.Ticks * Step));
 
-    private void Grow(in Arrival arrival, long marginAtStart)
+    private void Grow(in Arrival arrival, TimeSpan marginAtStart)
     {
-        var ticks = (2 * marginAtStart) + StepOf(arrival);
-        var share = Math.Min((double)ticks / arrival.Timeout.Ticks, LargestShare);
-        var before = _size ?? new Size(Ticks: 0, Share: 0, TimeoutsUntilShrink: 1);
+        var time = (2 * marginAtStart) + StepOf(arrival);
+        var share = Math.Min(time / arrival.Timeout, LargestShare);
+        var before = _size ?? new Size(Time: TimeSpan.Zero, Share: 0, TimeoutsUntilShrink: 1);
         if (before.Unshrunk is { } former)
         {
             before = former with { TimeoutsUntilShrink = former.TimeoutsUntilShrink * Backoff };
         }
 
-        _size = before with { Ticks = Math.Max(ticks, before.Ticks), Share = Math.Max(share, before.Share) };
+        _size = before with { Time = TimeSpan.Max(time, before.Time), Share = Math.Max(share, before.Share) };
     }
 
     /// <summary>Shrinks the margin only after at least a whole timeout of quick calls, because slow calls may come between a few quick ones.</summary>
-    private void ShrinkIfUnused(Size size, in Arrival arrival, long duration, long now)
+    private void ShrinkIfUnused(Size size, in Arrival arrival, TimeSpan duration, Instant now)
     {
-        _longestSince = Math.Max(_longestSince, duration);
-        var needed = Math.Max(2 * _longestSince, StepOf(arrival));
+        _longestCall = TimeSpan.Max(_longestCall, duration);
+        var needed = TimeSpan.Max(2 * _longestCall, StepOf(arrival));
         if (needed >= For(arrival))
         {
             NoteNeed(now);
         }
-        else if (now - _neededAt >= size.TimeoutsUntilShrink * arrival.Timeout.Ticks)
+        else if ((now - _neededAt).Ticks >= size.TimeoutsUntilShrink * arrival.Timeout.Ticks)
         {
-            _size = size with { Ticks = needed, Unshrunk = size.Unshrunk ?? size };
+            _size = size with { Time = needed, Unshrunk = size.Unshrunk ?? size };
             NoteNeed(now);
         }
     }
 
-    private void NoteNeed(long now)
+    private void NoteNeed(Instant now)
     {
         _neededAt = now;
-        _longestSince = 0;
+        _longestCall = TimeSpan.Zero;
     }
 
     /// <summary>The margin as a time, and as a share of the timeout. The smaller one holds.</summary>
-    private sealed record Size(long Ticks, double Share, double TimeoutsUntilShrink, Size? Unshrunk = null);
+    private sealed record Size(TimeSpan Time, double Share, double TimeoutsUntilShrink, Size? Unshrunk = null);
 }

@@ -49,7 +49,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
     /// </summary>
     public async Task<Answer?> SendAsync(NodeInstance to, PartList list, ReadOnlyMemory<byte> payload, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var start = time.GetTicks();
+        var start = time.GetInstant();
         Answer? failure = null;
         var next = 0;
         await Task.WhenAll(Enumerable.Range(0, Math.Min(MaxPartsInFlight, list.Count)).Select(_ => RunWorkerAsync())).ConfigureAwait(false);
@@ -69,7 +69,7 @@ internal sealed class PartSender(LibraryRequestSender request, TimeProvider time
     }
 
     /// <summary>Sends a part until it arrives, fails permanently, or the timeout expires. Sending a part twice is safe.</summary>
-    private async Task<Answer?> SendAsync(NodeInstance to, MessagePayload part, long start, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<Answer?> SendAsync(NodeInstance to, MessagePayload part, Instant start, TimeSpan timeout, CancellationToken cancellationToken)
     {
         Answer? last = null;
         for (var attempts = 1; ; attempts++)

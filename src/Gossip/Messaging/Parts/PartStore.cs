@@ -73,7 +73,7 @@ internal sealed class PartStore
             var key = (context.Sender, id);
             var known = _partialMessages.TryGetValue(key, out var message);
             message ??= new PartialMessage(++_lastMessageNumber);
-            message.LastPartAt = _time.GetTicks();
+            message.LastPartAt = _time.GetInstant();
             if (!message.Parts.ContainsKey(index) && !HasRoomFor(message))
             {
                 throw new AnswerException(Answer.Refused(Refusal.Overloaded));
@@ -133,7 +133,7 @@ internal sealed class PartStore
         {
             if (!list.IsEmpty && _partialMessages.TryGetValue((sender, list.Id), out var message))
             {
-                message.LastPartAt = _time.GetTicks() + time.Ticks;
+                message.LastPartAt = _time.GetInstant() + time;
             }
         }
     }
@@ -200,6 +200,6 @@ internal sealed class PartStore
 
         public Dictionary<int, ReadOnlyMemory<byte>> Parts { get; } = [];
 
-        public long LastPartAt { get; set; }
+        public Instant LastPartAt { get; set; }
     }
 }

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>How a message arrived, and the state needed to answer it.</summary>
@@ -6,7 +8,7 @@ namespace Gossip.Messaging;
 /// <param name="Arrived">The monotonic ticks at which the message arrived.</param>
 /// <param name="Answers">The return path for the acknowledgement or reply. Null for a best-effort message, which is not answered.</param>
 /// <param name="Cancellation">Fires when a request is cancelled or times out, or when the node stops. Null unless this is a request.</param>
-internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long Arrived, AnswerPath? Answers, CancellationTokenSource? Cancellation = null)
+internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, Instant Arrived, AnswerPath? Answers, CancellationTokenSource? Cancellation = null)
 {
     /// <summary>Whether the sender prefers a wait beyond <see cref="MessagingOptions.HandlerQueue"/> to a refusal.</summary>
     public bool MayWait { get; init; }
@@ -14,10 +16,10 @@ internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, long
     /// <summary>The number of handlers that led to the message: 0 unless a handler has sent it, and then one more than that handler's message had.</summary>
     public int Hops { get; init; }
 
-    public long Deadline => Arrived + Timeout.Ticks;
+    public Instant Deadline => Arrived + Timeout;
 
     /// <summary>Whether the sender has stopped waiting. A best-effort message never expires.</summary>
-    public bool IsExpired(long now) => Answers is not null && now >= Deadline;
+    public bool IsExpired(Instant now) => Answers is not null && now >= Deadline;
 }
 
 /// <summary>An accepted message that is queued for its handler. This is a struct to avoid an allocation per message.</summary>
@@ -42,7 +44,7 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
     public AnswerPath? Answers => Arrival.Answers;
 
     /// <summary>Whether the sender has stopped waiting, or will do so within the handler's margin.</summary>
-    public bool IsTooLate(long now) => Arrival.IsExpired(now) || Handler.Margin?.Refuses(Arrival, now) == true;
+    public bool IsTooLate(Instant now) => Arrival.IsExpired(now) || Handler.Margin?.Refuses(Arrival, now) == true;
 }
 
 /// <summary>

@@ -319,7 +319,7 @@ internal sealed class MessageIntake(
 /// <param name="IsSenderGone">Whether the cluster view shows that the sender has left, died or restarted.</param>
 /// <param name="IsAdmitted">Whether the packet has waited in a queue since before any stop, so that a stop does not refuse its messages.</param>
 internal readonly record struct MessageOrigin(
-    NodeInstance Sender, long Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false, bool IsAdmitted = false)
+    NodeInstance Sender, Instant Arrived, Transport.ITransportConnection? Connection, AnswerPath? Answers, bool IsSenderGone = false, bool IsAdmitted = false)
 {
     /// <inheritdoc cref="LaneHeader.LetsMessagesWait"/>
     public bool MayWait { get; init; }

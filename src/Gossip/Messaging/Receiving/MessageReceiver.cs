@@ -23,7 +23,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetTicks(), connection, Answers: null, lanes.Routing.View.IsGone(header.Sender));
+        var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetInstant(), connection, Answers: null, lanes.Routing.View.IsGone(header.Sender));
         using var postponed = new PostponedWork(runsHere: false);
         var body = packet[PacketHeader.Size..];
         var reader = new WireReader(body);
@@ -62,7 +62,7 @@ internal sealed class MessageReceiver(
             return;
         }
 
-        Accept(new MessageOrigin(origin, host.TimeProvider.GetTicks(), Connection: null, Answers: null), envelope, SequenceSpace.Broadcast);
+        Accept(new MessageOrigin(origin, host.TimeProvider.GetInstant(), Connection: null, Answers: null), envelope, SequenceSpace.Broadcast);
     }
 
     private void OnDatagram(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages)

@@ -10,7 +10,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
 {
     public async ValueTask<SendResult> SendAsync(OutboundCall<SendOptions> call, CancellationToken cancellationToken)
     {
-        var deadline = host.TimeProvider.GetTicks() + call.Options.Timeout.Ticks;
+        var deadline = host.TimeProvider.GetInstant() + call.Options.Timeout;
         call = call with { Payload = call.Payload.Copy() }; // the caller may reuse its memory before a second attempt
         while (true)
         {
@@ -34,7 +34,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
 
     public async Task<MessagePayload> RequestAsync(Target among, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
-        var deadline = host.TimeProvider.GetTicks() + options.Timeout.Ticks;
+        var deadline = host.TimeProvider.GetInstant() + options.Timeout;
         while (true)
         {
             var chosen = calls.ChooseOne(among, type);
@@ -94,5 +94,5 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
 
     private bool HasRecipient(Target target, int type) => sender.Resolve(target, type).Any(static recipient => recipient.IsPresent);
 
-    private TimeSpan TimeLeft(long deadline) => TimeSpan.FromTicks(deadline - host.TimeProvider.GetTicks());
+    private TimeSpan TimeLeft(Instant deadline) => deadline - host.TimeProvider.GetInstant();
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Silos;
 
@@ -51,10 +52,10 @@ internal sealed class MessageSender(
     public bool SkipsSender(Target target, int type) => Resolve(target.IncludingSelf(), type).Any(static recipient => recipient.IsLocal);
 
     /// <summary>Gets the time until a deadline, if messages to a client wait for room there. Otherwise zero.</summary>
-    public TimeSpan TimeToWaitAt(NodeInstance client, long deadline)
+    public TimeSpan TimeToWaitAt(NodeInstance client, Instant deadline)
     {
         var peer = lanes.Find(Target.Recipient.InView(host.View, client.Id).ResolveClient(host.Clients));
-        return peer is { Lane.Engine.LetsMessagesWait: true } ? TimeSpan.FromTicks(deadline - lanes.Now) : TimeSpan.Zero;
+        return peer is { Lane.Engine.LetsMessagesWait: true } ? deadline - lanes.Now : TimeSpan.Zero;
     }
 
     /// <summary>Throws if a message exceeds a limit, or its call is already cancelled.</summary>
@@ -133,7 +134,7 @@ internal sealed class MessageSender(
 
     /// <summary>Begins the calls of a fan-out that go to other nodes. They share the content, unless they need different forms of it.</summary>
     private void BeginOthers(
-        TargetCall call, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, long now, CancellationToken token)
+        TargetCall call, ReadOnlySpan<Target.Recipient> to, int type, in MessagePayload payload, SendOptions options, Instant now, CancellationToken token)
     {
         var isReliable = options.Delivery == Delivery.Reliable;
         var formsDiffer = encoder.FormsDiffer(to, payload);
@@ -183,7 +184,7 @@ internal sealed class MessageSender(
         }
     }
 
-    private void Begin(TargetCall call, in Target.Recipient to, in LaneMessage message, SendOptions options, long now, CancellationToken token)
+    private void Begin(TargetCall call, in Target.Recipient to, in LaneMessage message, SendOptions options, Instant now, CancellationToken token)
     {
         if (to.IsPresent && lanes.Find(to) is { } peer)
         {

@@ -18,7 +18,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     public Answer NoneWithin(TimeSpan timeout) => SiloMetadata.IsStarting(host.View.Local) ? Answer.NotStartedWithin(timeout) : Answer.NoneWithin(timeout);
 
     /// <summary>Queues a message as the call of a fan-out to this node.</summary>
-    public void Begin(TargetCall call, int type, in MessagePayload payload, SendOptions options, long now)
+    public void Begin(TargetCall call, int type, in MessagePayload payload, SendOptions options, Instant now)
     {
         if (options.Delivery == Delivery.BestEffort)
         {
@@ -27,7 +27,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         }
 
         call.Timeout = options.Timeout;
-        call.Deadline = now + options.Timeout.Ticks;
+        call.Deadline = (now + options.Timeout).Ticks;
         var answers = call.Owner.Own = new OwnCall(call, this, host.TimeProvider);
         var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient, Hops = options.HopsOfSend() };
         if (TryEnqueue(type, payload, options.Headers, arrival) is { } refusal)
@@ -39,7 +39,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     /// <summary>Queues a best-effort message.</summary>
     public SendResult Post(int type, in MessagePayload payload, SendOptions options)
     {
-        var arrival = new Arrival(MessageMode.BestEffort, options.Timeout, host.TimeProvider.GetTicks(), Answers: null);
+        var arrival = new Arrival(MessageMode.BestEffort, options.Timeout, host.TimeProvider.GetInstant(), Answers: null);
         return ToResult(TryEnqueue(type, payload, options.Headers, arrival) ?? new Answer(SendOutcome.Sent));
     }
 
@@ -47,7 +47,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     {
         var answer = new OwnAnswer();
         var handling = new CancellationTokenSource(); // the handler may outlive this call
-        var arrival = new Arrival(MessageMode.Request, options.Timeout, host.TimeProvider.GetTicks(), answer, handling)
+        var arrival = new Arrival(MessageMode.Request, options.Timeout, host.TimeProvider.GetInstant(), answer, handling)
         {
             MayWait = !options.MovesOn,
             Hops = HandlerCall.HopsOfSend,

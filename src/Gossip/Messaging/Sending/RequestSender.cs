@@ -110,7 +110,7 @@ internal sealed class RequestSender(
     public async Task<(NodeInstance Target, Answer Answer)> RequestWithRetryAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
     {
-        var start = host.TimeProvider.GetTicks();
+        var start = host.TimeProvider.GetInstant();
         for (var (attempts, remaining) = (1, options.Timeout); ; attempts++)
         {
             var (target, answer) = await RequestAsync(to, type, payload, options with { Timeout = remaining }, cancellationToken).ConfigureAwait(false);
@@ -139,7 +139,7 @@ internal sealed class RequestSender(
             return (list, timeout, refusal);
         }
 
-        var start = host.TimeProvider.GetTicks();
+        var start = host.TimeProvider.GetInstant();
         var failure = await Parts.SendAsync(to.Instance, list, payload.Encoded, timeout, cancellationToken).ConfigureAwait(false);
         var remaining = timeout - host.TimeProvider.Since(start);
         return (list, remaining, failure

@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>The call of a <see cref="FanOut"/> to one of its targets.</summary>
@@ -16,7 +18,7 @@ internal sealed class TargetCall(FanOut owner, TargetCall? next) : PendingCall
     /// <summary>The outcome, once the call has ended.</summary>
     public SendResult? Result { get; private set; }
 
-    public void Begin(LanePeer peer, in LaneMessage message, SendOptions options, long now)
+    public void Begin(LanePeer peer, in LaneMessage message, SendOptions options, Instant now)
     {
         Peer = peer;
         Timeout = options.Timeout;

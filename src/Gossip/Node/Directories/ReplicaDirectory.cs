@@ -45,7 +45,7 @@ internal sealed record ReplicaDirectory(
     /// </summary>
     public static async Task<IDisposable> TakeTurnAsync(string root, TimeProvider time, CancellationToken cancellationToken)
     {
-        var startedAt = time.GetTicks();
+        var startedAt = time.GetInstant();
         while (true)
         {
             if (StorageDirectory.TryLock(root, TurnName) is { } turn)

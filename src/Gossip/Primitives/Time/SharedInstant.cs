@@ -10,4 +10,7 @@ internal struct SharedInstant(Instant initial)
         get => new(Volatile.Read(ref _ticks));
         set => Volatile.Write(ref _ticks, value.Ticks);
     }
+
+    /// <summary>Sets the time, and returns the former one, in one atomic step.</summary>
+    public Instant Exchange(Instant value) => new(Interlocked.Exchange(ref _ticks, value.Ticks));
 }

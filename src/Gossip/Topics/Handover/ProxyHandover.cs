@@ -27,7 +27,7 @@ internal sealed class ProxyHandover(INodeContext host, MessagingService messages
     public async Task RunAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         var clients = proxies.Close();
-        var startedAt = host.TimeProvider.GetTicks();
+        var startedAt = host.TimeProvider.GetInstant();
         if (clients.Length == 0 || !OtherMembers.Any())
         {
             return;

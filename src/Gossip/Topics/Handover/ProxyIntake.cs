@@ -30,7 +30,7 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
     private readonly List<(RoutedMessage Message, Publication Publication)> _held = [];
     private Dictionary<NodeInstance, ulong> _latestBeforeMove = [];
     private PublicationCopies? _copies; // null outside a handover
-    private long _formerSeenAt;
+    private Instant _formerSeenAt;
     private long _heldBytes;
 
     public bool IsFormer(NodeInstance member)
@@ -53,7 +53,7 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
             }
 
             _latestBeforeMove = new(_latestNumbers);
-            _formerSeenAt = host.TimeProvider.GetTicks();
+            _formerSeenAt = host.TimeProvider.GetInstant();
             _formerProxies.Add(from);
             _unfinished.Add(from);
         }
@@ -94,7 +94,7 @@ internal sealed class ProxyIntake(INodeContext host, Func<NodeInstance, bool> is
 
             if (_copies is { IsFull: false } && _formerProxies.Contains(message.Sender))
             {
-                _formerSeenAt = host.TimeProvider.GetTicks();
+                _formerSeenAt = host.TimeProvider.GetInstant();
             }
             else if (!isProxy(message.Sender))
             {

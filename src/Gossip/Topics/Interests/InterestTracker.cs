@@ -179,7 +179,7 @@ internal sealed class InterestTracker(INodeContext host, SiloRoster silos, Messa
 
     private async Task WaitForInitialFetchAsync(TimeSpan maxWait, CancellationToken cancellationToken)
     {
-        var started = host.TimeProvider.GetTicks();
+        var started = host.TimeProvider.GetInstant();
         Refresh();
         Task[] running;
         NodeInstance[] others, asked;

@@ -34,7 +34,7 @@ internal sealed class TopicRequestDelivery
         var time = _host.TimeProvider;
         var answer = new OwnAnswer();
         var cancellation = new CancellationTokenSource(); // not disposed, because the handler may outlive this call
-        var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetTicks(), answer, cancellation)
+        var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetInstant(), answer, cancellation)
         {
             MayWait = !options.MovesOn,
             Hops = HandlerCall.HopsOfSend,
@@ -168,7 +168,7 @@ internal sealed class TopicRequestDelivery
         var result = consumers.Any(static consumer => consumer is RequestConsumer) ? Answer.Refused(Refusal.ClientUnreachable) : NoHandler;
         foreach (var path in consumers.OfType<ForwardingConsumer>().Select(static consumer => consumer.Path).Distinct())
         {
-            var timeout = TimeSpan.FromTicks(Math.Max(1, deadline - _host.TimeProvider.GetTicks()));
+            var timeout = TimeSpan.Max(TimeSpan.FromTicks(1), deadline - _host.TimeProvider.GetInstant());
             var options = new RequestOptions { Headers = context.Headers, Timeout = timeout, FailsFast = true, Topic = body.Topic };
             var payload = body.EncodeFor(path.Client.Id, _messages.Sender.Encoder);
             var (_, answer) = await path.RequestAsync(payload, options, cancellationToken).ConfigureAwait(false);
@@ -188,5 +188,5 @@ internal sealed class TopicRequestDelivery
         return result.Outcome == SendOutcome.Handled ? result.Reply : throw new AnswerException(result);
     }
 
-    private sealed record Forwarding(Publication Body, TopicConsumer[] Consumers, long Deadline);
+    private sealed record Forwarding(Publication Body, TopicConsumer[] Consumers, Instant Deadline);
 }

@@ -29,7 +29,7 @@ internal sealed class TopicRequestPath(
 
     private async ValueTask<MessagePayload> RequestAsync(string announced, Publication request, RequestOptions options, CancellationToken cancellationToken)
     {
-        var deadline = host.TimeProvider.GetTicks() + options.Timeout.Ticks;
+        var deadline = host.TimeProvider.GetInstant() + options.Timeout;
         await tracker.CatchUpAsync(options.Timeout / 2, cancellationToken).ConfigureAwait(false);
         for (var round = 1; ; round++)
         {
@@ -54,7 +54,7 @@ internal sealed class TopicRequestPath(
 
     /// <summary>Asks each node at most once. The outcome is <see cref="SendOutcome.NoHandler"/> only if no node has a handler.</summary>
     private async ValueTask<(NodeInstance Node, Answer Answer)> AskInTurnAsync(
-        string announced, Publication request, RequestOptions options, long deadline, CancellationToken cancellationToken)
+        string announced, Publication request, RequestOptions options, Instant deadline, CancellationToken cancellationToken)
     {
         (NodeInstance Node, Answer Answer) result = (default, new Answer(SendOutcome.NoHandler));
         if (publisher.RouteOf(announced, request.Type).Groups.FirstOrDefault(static group => group.Name == TopicRequests.Group) is not { } nodes)
@@ -112,5 +112,5 @@ internal sealed class TopicRequestPath(
         answer.Outcome is SendOutcome.NoHandler or SendOutcome.Unreachable or SendOutcome.Left or SendOutcome.Refused
         && answer.Reason != FailureReason.UnknownEncoding;
 
-    private TimeSpan TimeLeft(long deadline) => TimeSpan.FromTicks(deadline - host.TimeProvider.GetTicks());
+    private TimeSpan TimeLeft(Instant deadline) => deadline - host.TimeProvider.GetInstant();
 }

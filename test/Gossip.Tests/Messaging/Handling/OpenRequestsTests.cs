@@ -1,4 +1,5 @@
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
@@ -35,5 +36,5 @@ public sealed class OpenRequestsTests
         Assert.Equal([false, true, true], sources.Select(static source => source.IsCancellationRequested));
     }
 
-    private CancellationTokenSource Open(RequestKey key, int seconds = 5) => _requests.Open(key, _clock.GetTimestamp(), TimeSpan.FromSeconds(seconds));
+    private CancellationTokenSource Open(RequestKey key, int seconds = 5) => _requests.Open(key, _clock.GetInstant(), TimeSpan.FromSeconds(seconds));
 }

@@ -1,4 +1,5 @@
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
@@ -6,7 +7,7 @@ namespace Gossip.Tests.Messaging.Handling;
 /// <summary>The edges of the rule, for messages that arrive at 0 with a timeout of 100 s. The world's scenario of overload shows what it achieves.</summary>
 public sealed class TimeMarginTests
 {
-    private static readonly Arrival Message = new(MessageMode.Reliable, TimeSpan.FromSeconds(100), Arrived: 0, new OwnAnswer());
+    private static readonly Arrival Message = new(MessageMode.Reliable, TimeSpan.FromSeconds(100), Arrived: Instant.Zero, new OwnAnswer());
 
     private readonly TimeMargin _margin = new();
 
@@ -34,16 +35,16 @@ public sealed class TimeMarginTests
     {
         for (var call = 0; call < 256; call++)
         {
-            _margin.OnEnded(Message, Ticks(90), marginAtStart: 0, Ticks(130));
+            _margin.OnEnded(Message, At(90), marginAtStart: TimeSpan.Zero, At(130));
         }
 
-        Assert.Equal(Ticks(2), _margin.For(Message));
+        Assert.Equal(Seconds(2), _margin.For(Message));
     }
 
     [Fact]
     public void Margin_grows_with_each_late_call_but_lets_new_messages_begin()
     {
-        var margins = Enumerable.Range(0, 7).Select(_ => End(began: 50, ended: 101) / TimeSpan.TicksPerSecond);
+        var margins = Enumerable.Range(0, 7).Select(_ => End(began: 50, ended: 101).Ticks / TimeSpan.TicksPerSecond);
 
         Assert.Equal([2, 6, 14, 30, 62, 90, 90], margins);
         Assert.False(Refuses(at: 7.9));
@@ -55,8 +56,8 @@ public sealed class TimeMarginTests
     {
         End(began: 99, ended: 100);
 
-        Assert.Equal(Ticks(2), End(began: 96, ended: 97.9));
-        Assert.Equal(Ticks(6), End(began: 96, ended: 99));
+        Assert.Equal(Seconds(2), End(began: 96, ended: 97.9));
+        Assert.Equal(Seconds(6), End(began: 96, ended: 99));
     }
 
     [Fact]
@@ -65,8 +66,8 @@ public sealed class TimeMarginTests
         End(began: 90, ended: 101);
         End(began: 90, ended: 101);
 
-        Assert.Equal(Ticks(0.6), _margin.For(Message with { Timeout = TimeSpan.FromSeconds(10) }));
-        Assert.Equal(Ticks(6), _margin.For(Message with { Timeout = TimeSpan.FromSeconds(1000) }));
+        Assert.Equal(Seconds(0.6), _margin.For(Message with { Timeout = TimeSpan.FromSeconds(10) }));
+        Assert.Equal(Seconds(6), _margin.For(Message with { Timeout = TimeSpan.FromSeconds(1000) }));
     }
 
     [Theory]
@@ -80,10 +81,10 @@ public sealed class TimeMarginTests
 
         EndInTime(longest, ended: 150);
         EndInTime(1, ended: 200);
-        Assert.Equal(Ticks(14), _margin.For(Message));
+        Assert.Equal(Seconds(14), _margin.For(Message));
 
         EndInTime(1, ended: 201);
-        Assert.Equal(Ticks(expected), _margin.For(Message));
+        Assert.Equal(Seconds(expected), _margin.For(Message));
     }
 
     [Fact]
@@ -94,11 +95,11 @@ public sealed class TimeMarginTests
         End(began: 90, ended: 101);
         EndInTime(1, ended: 201);
 
-        Assert.Equal(Ticks(14), End(began: 200, ended: 210));
+        Assert.Equal(Seconds(14), End(began: 200, ended: 210));
         EndInTime(1, ended: 609);
-        Assert.Equal(Ticks(14), _margin.For(Message));
+        Assert.Equal(Seconds(14), _margin.For(Message));
         EndInTime(1, ended: 610);
-        Assert.Equal(Ticks(2), _margin.For(Message));
+        Assert.Equal(Seconds(2), _margin.For(Message));
     }
 
     [Fact]
@@ -116,19 +117,21 @@ public sealed class TimeMarginTests
     {
         End(began: 90, ended: 101);
 
-        Assert.False(_margin.Refuses(Message with { Answers = null }, Ticks(1000)));
+        Assert.False(_margin.Refuses(Message with { Answers = null }, At(1000)));
     }
 
-    private static long Ticks(double seconds) => TimeSpan.FromSeconds(seconds).Ticks;
+    private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
 
-    private bool Refuses(double at) => _margin.Refuses(Message, Ticks(at));
+    private static Instant At(double seconds) => Instant.Zero + Seconds(seconds);
+
+    private bool Refuses(double at) => _margin.Refuses(Message, At(at));
 
     private void EndInTime(double duration, double ended) =>
-        _margin.OnEnded(Message with { Arrived = Ticks(ended - 50) }, Ticks(ended - duration), _margin.For(Message), Ticks(ended));
+        _margin.OnEnded(Message with { Arrived = At(ended - 50) }, At(ended - duration), _margin.For(Message), At(ended));
 
-    private long End(double began, double ended)
+    private TimeSpan End(double began, double ended)
     {
-        _margin.OnEnded(Message, Ticks(began), _margin.For(Message), Ticks(ended));
+        _margin.OnEnded(Message, At(began), _margin.For(Message), At(ended));
         return _margin.For(Message);
     }
 }

@@ -1,4 +1,5 @@
 using Gossip.Messaging;
+using Gossip.Primitives;
 using Gossip.Wire;
 using Xunit;
 
@@ -122,7 +123,7 @@ public sealed class LaneEngineTests
     {
         private readonly World _world;
         private readonly int _index;
-        private long _timerDueAt = long.MaxValue;
+        private Instant _timerDueAt = Instant.Never;
         private int _unfinished;
 
         public Side(World world, int index, MessagingOptions options)
@@ -148,9 +149,9 @@ public sealed class LaneEngineTests
         /// <summary>The most messages that had arrived and were not handled.</summary>
         public int MostUnfinished { get; private set; }
 
-        private long Now => _world.Now.Ticks;
+        private Instant Now => Instant.Zero + _world.Now;
 
-        private LaneTime Time => new(Now, DateTime.UnixEpoch.Ticks + Now);
+        private LaneTime Time => new(Now, DateTime.UnixEpoch.Ticks + Now.Ticks);
 
         public void BeginCall()
         {
@@ -240,7 +241,7 @@ public sealed class LaneEngineTests
             if (Lane.Outbox.WakeAt < _timerDueAt)
             {
                 var due = _timerDueAt = Lane.Outbox.WakeAt;
-                _world.After(TimeSpan.FromTicks(Math.Max(0, due - Now)), () => OnTimer(due));
+                _world.After(TimeSpan.Max(TimeSpan.Zero, due - Now), () => OnTimer(due));
             }
 
             if (effects.Transmit != LaneUrgency.None)
@@ -255,11 +256,11 @@ public sealed class LaneEngineTests
             }
         }
 
-        private void OnTimer(long due)
+        private void OnTimer(Instant due)
         {
             if (due == _timerDueAt) // otherwise the timer was set again
             {
-                _timerDueAt = long.MaxValue;
+                _timerDueAt = Instant.Never;
                 Do(() => Lane.OnTimer(Time));
             }
         }

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 internal sealed class LegacyCall(NodeInstance target, MessageMode mode, ReadOnlyMemory<byte> body, TimeSpan timeout, TimeProvider time)
 {
     private readonly TaskCompletionSource<Answer> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly long _started = time.GetTicks();
+    private readonly Instant _started = time.GetInstant();
     private ITimer? _timer;
     private TimeSpan _retryAt = TimeSpan.MaxValue;
 

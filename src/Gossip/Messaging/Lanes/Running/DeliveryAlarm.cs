@@ -1,3 +1,4 @@
+using Gossip.Primitives;
 using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 
@@ -12,20 +13,19 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
     /// <summary>Several times what a relay or a new connection needs.</summary>
     private const int StalledSeconds = 10;
 
-    private const long NotRaised = long.MinValue;
-
     /// <summary>How long an alarm outlasts the last attempt to send. Without attempts, no acknowledgement can end it.</summary>
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
+    private static readonly Instant NotRaised = Instant.LongAgo;
 
-    private long _raisedUntil = NotRaised;
+    private SharedInstant _raisedUntil = new(NotRaised);
 
     /// <summary>The silo, the cause and the next step, or null if there is no alarm.</summary>
-    public string? Problem => table.Now < Volatile.Read(ref _raisedUntil) ? FindProblem() : null;
+    public string? Problem => table.Now < _raisedUntil.Value ? FindProblem() : null;
 
     public void OnStalled()
     {
         var now = table.Now;
-        if (FindProblem() is { } problem && Interlocked.Exchange(ref _raisedUntil, now + Lifetime.Ticks) <= now)
+        if (FindProblem() is { } problem && _raisedUntil.Exchange(now + Lifetime) <= now)
         {
             LogRaised(table.Host.Logger, problem);
         }
@@ -33,8 +33,8 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
 
     public void OnPacketSent()
     {
-        var isOver = Volatile.Read(ref _raisedUntil) != NotRaised && engine.StalledSeconds == 0;
-        if (isOver && Interlocked.Exchange(ref _raisedUntil, NotRaised) != NotRaised && FindSilo() is { } silo)
+        var isOver = _raisedUntil.Value != NotRaised && engine.StalledSeconds == 0;
+        if (isOver && _raisedUntil.Exchange(NotRaised) != NotRaised && FindSilo() is { } silo)
         {
             var name = NameOf(silo);
             LogEnded(table.Host.Logger, name);

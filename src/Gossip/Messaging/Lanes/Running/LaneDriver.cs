@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>Gives a <see cref="LaneEngine"/> a lock, the time and a timer, and performs the work that it asks for. Thread-safe.</summary>
@@ -8,8 +10,8 @@ internal sealed class LaneDriver
 
     private readonly LaneTable _table;
     private readonly ITimer _timer;
-    private long _timerDueAt = long.MaxValue;
-    private (long ValidUntil, long Offset) _wallClock = (long.MinValue, 0);
+    private Instant _timerDueAt = Instant.Never;
+    private (Instant ValidUntil, long Offset) _wallClock = (Instant.LongAgo, 0);
     private bool _isStarved; // queued in the LaneTable, because a call is waiting for a MaxPending slot
 
     public LaneDriver(LaneTable table, NodeInstance target)
@@ -34,7 +36,7 @@ internal sealed class LaneDriver
     public LaneWriter Writer { get; }
 
     /// <summary>The latest time that the engine was told.</summary>
-    public long Now { get; private set; } = long.MinValue;
+    public Instant Now { get; private set; } = Instant.LongAgo;
 
     public Turn BeginTurn() => new(this);
 
@@ -88,7 +90,7 @@ internal sealed class LaneDriver
     private void OnTimer()
     {
         using var turn = BeginTurn();
-        _timerDueAt = long.MaxValue;
+        _timerDueAt = Instant.Never;
         if (Engine.OnTimer(ReadTime()))
         {
             Route.SwitchTo(null);
@@ -99,15 +101,15 @@ internal sealed class LaneDriver
 
     public LaneTime ReadTime() => TimeAt(_table.Now);
 
-    public LaneTime TimeAt(long reading)
+    public LaneTime TimeAt(Instant reading)
     {
-        var now = Now = Math.Max(Now, reading); // the timer may have run since a reading from outside the lock
+        var now = Now = Instant.Max(Now, reading); // the timer may have run since a reading from outside the lock
         if (now >= _wallClock.ValidUntil)
         {
-            _wallClock = (now + WallClockInterval.Ticks, _table.Host.TimeProvider.GetUtcNow().UtcTicks - now);
+            _wallClock = (now + WallClockInterval, _table.Host.TimeProvider.GetUtcNow().UtcTicks - now.Ticks);
         }
 
-        return new LaneTime(now, now + _wallClock.Offset);
+        return new LaneTime(now, now.Ticks + _wallClock.Offset);
     }
 
     public void SetTimer()
@@ -115,7 +117,7 @@ internal sealed class LaneDriver
         if (Engine.Outbox.WakeAt < _timerDueAt)
         {
             _timerDueAt = Engine.Outbox.WakeAt;
-            _timer.FireAfter(TimeSpan.FromTicks(_timerDueAt - _table.Now));
+            _timer.FireAfter(_timerDueAt - _table.Now);
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed class LanePeer : AnswerPath
     public DatagramOutbox Datagrams { get; }
 
     /// <inheritdoc cref="LaneEngine.IdleSince"/>
-    public long? IdleSince => Lane.Read(static engine => engine.IdleSince);
+    public Instant? IdleSince => Lane.Read(static engine => engine.IdleSince);
 
     /// <inheritdoc cref="LaneCalls.HasSpareMemory"/>
     public bool HasSpareMemory => Lane.Read(static engine => engine.Calls.HasSpareMemory);
@@ -62,7 +62,7 @@ internal sealed class LanePeer : AnswerPath
     public SendResult ToResult(in Answer answer) => answer.Outcome == SendOutcome.Handled ? _handled : answer.ToResult(Instance);
 
     /// <inheritdoc cref="LaneEngine.Begin"/>
-    public void Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, long now)
+    public void Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, Instant now)
     {
         using (Lane.BeginTurn())
         {

@@ -50,7 +50,7 @@ internal sealed class LaneTable(
     public ScheduledCallers Scheduled { get; } =
         new(host.ThreadTime, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true), host.Defer);
 
-    public long Now => host.TimeProvider.GetTicks();
+    public Instant Now => host.TimeProvider.GetInstant();
 
     /// <summary>The number of calls that wait for their outcome.</summary>
     public int Count => _peers.Values.Sum(static peer => peer.Count);

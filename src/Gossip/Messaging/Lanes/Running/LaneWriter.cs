@@ -19,7 +19,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
 
     private bool _isDeferred; // the transmission is waiting for a pool thread
     private bool _wasHeld; // for scheduled callers, which happens at most once to a transmission
-    private long _deferredAt;
+    private Instant _deferredAt;
 
     /// <summary>
     /// Whether a write may wait for a burst of <see cref="ScheduledCallers"/>. Only pool threads defer it, because the library's own threads must work while
@@ -30,7 +30,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private bool ExpectsMoreCalls => table.Callers is { IsInBurst: true, HasWaiting: true } || FollowsScheduledCallers;
 
     /// <summary>Whether a deferred transmission has waited too long, or holds up one of the library's own threads.</summary>
-    private bool IsOverdue => lane.Now - _deferredAt > MaxPoolDelay.Ticks || (_wasHeld && !Thread.CurrentThread.IsThreadPoolThread);
+    private bool IsOverdue => lane.Now - _deferredAt > MaxPoolDelay || (_wasHeld && !Thread.CurrentThread.IsThreadPoolThread);
 
     /// <summary>Called after each input to the engine.</summary>
     public void Request(LaneUrgency urgency)

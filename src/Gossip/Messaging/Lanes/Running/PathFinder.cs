@@ -12,7 +12,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
     /// <summary>The interval at which a direct connection is tried while packets go through a relay.</summary>
     private static readonly TimeSpan DirectProbeInterval = TimeSpan.FromSeconds(10);
 
-    private long _directProbeAt = long.MinValue;
+    private Instant _directProbeAt = Instant.LongAgo;
 
     public DeliveryAlarm Alarm { get; } = new(table, target, lane.Engine);
 
@@ -77,7 +77,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
 
     private void SwitchTo(ITransportConnection? connection)
     {
-        _directProbeAt = long.MinValue; // after a pause, the relay may merely have won a race
+        _directProbeAt = Instant.LongAgo; // after a pause, the relay may merely have won a race
         lane.Route.SwitchTo(connection);
         using var turn = lane.BeginTurn();
         lane.Engine.OnPathChanged(table.Now);
@@ -85,7 +85,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
 
     private void ProbeDirectPath()
     {
-        _directProbeAt = table.Now + DirectProbeInterval.Ticks;
+        _directProbeAt = table.Now + DirectProbeInterval;
         if (table.Routing.View.Find(target.Id) is { IsPresent: true } member && member.Instance == target)
         {
             // An older peer may know no probes. Its acknowledgement shows that the direct path works.

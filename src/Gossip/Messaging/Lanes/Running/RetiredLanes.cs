@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Messaging;
 
 /// <summary>Keeps the <see cref="LaneNumbers"/> of the nodes that were forgotten last. Not thread-safe.</summary>
@@ -8,9 +10,9 @@ internal sealed class RetiredLanes(int capacity)
 
     private readonly OrderedDictionary<NodeInstance, LaneNumbers> _numbers = [];
 
-    public bool TryRetire(LanePeer peer, long now)
+    public bool TryRetire(LanePeer peer, Instant now)
     {
-        if (peer.Lane.Read(engine => engine.TryRetire(now - MinIdleTime.Ticks)) is not { } numbers)
+        if (peer.Lane.Read(engine => engine.TryRetire(now - MinIdleTime)) is not { } numbers)
         {
             return false;
         }

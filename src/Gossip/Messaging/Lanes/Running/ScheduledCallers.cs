@@ -24,18 +24,18 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
     private List<IThreadPoolWorkItem>? _held;
     private ITimer? _alarm;
     private bool _isAlarmSet;
-    private long _releaseAt;
-    private long _busyUntil = long.MinValue;
+    private Instant _releaseAt;
+    private SharedInstant _busyUntil = new(Instant.LongAgo);
     private int _markers;
 
     /// <summary>Null unless the caller resumes on a scheduler of its own.</summary>
     public ScheduledCallers? OfCaller => TaskScheduler.Current == TaskScheduler.Default ? null : this;
 
     /// <summary>Whether such callers send in bursts. A write that goes through the pool then usually carries both answers and new calls in one frame.</summary>
-    public bool AreBusy => AreQueued || (WereEverQueued && time.GetTicks() < Volatile.Read(ref _busyUntil));
+    public bool AreBusy => AreQueued || (WereEverQueued && time.GetInstant() < _busyUntil.Value);
 
     /// <summary>Saves a node without such callers from reading the clock.</summary>
-    private bool WereEverQueued => Volatile.Read(ref _busyUntil) != long.MinValue;
+    private bool WereEverQueued => _busyUntil.Value != Instant.LongAgo;
 
     /// <summary>Whether resumed callers have yet to run.</summary>
     private bool AreQueued => Volatile.Read(ref _markers) > 0;
@@ -69,8 +69,8 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
             if (_held is null)
             {
                 _held = [];
-                var now = time.GetTicks();
-                _releaseAt = now + MaxDelay.Ticks;
+                var now = time.GetInstant();
+                _releaseAt = now + MaxDelay;
                 SetAlarm(now);
             }
 
@@ -86,8 +86,8 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
         lock (_gate)
         {
             var isLast = Interlocked.Decrement(ref _markers) == 0;
-            var now = time.GetTicks();
-            Volatile.Write(ref _busyUntil, now + BurstGap.Ticks);
+            var now = time.GetInstant();
+            _busyUntil.Value = now + BurstGap;
             return isLast || now >= _releaseAt ? TakeHeld() : null;
         }
     }
@@ -97,7 +97,7 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
         lock (_gate)
         {
             _isAlarmSet = false;
-            var now = time.GetTicks();
+            var now = time.GetInstant();
             if (_held is null || now >= _releaseAt)
             {
                 return TakeHeld();
@@ -117,13 +117,13 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
         return due;
     }
 
-    private void SetAlarm(long now)
+    private void SetAlarm(Instant now)
     {
         if (!_isAlarmSet)
         {
             _isAlarmSet = true;
             _alarm ??= CreateAlarm();
-            _alarm.Change(BlockingCheck.DelayAt(now), Timeout.InfiniteTimeSpan);
+            _alarm.Change(BlockingCheck.DelayAt(now.Ticks), Timeout.InfiniteTimeSpan);
         }
     }
 
