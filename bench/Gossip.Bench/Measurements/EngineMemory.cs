@@ -36,16 +36,16 @@ internal static class EngineMemory
         var (one, other) = (new Side(1), new Side(2));
         one.Hear(other);
         other.Hear(one);
-        var now = Play(0, WarmUp.Ticks);
+        var now = Play(Instant.Zero, Instant.Zero + WarmUp);
         var (packets, allocated) = (one.Packets + other.Packets, GC.GetAllocatedBytesForCurrentThread());
-        Play(now, now + Measured.Ticks);
+        Play(now, now + Measured);
         return (double)(GC.GetAllocatedBytesForCurrentThread() - allocated) / (one.Packets + other.Packets - packets);
 
-        long Play(long now, long end)
+        Instant Play(Instant now, Instant end)
         {
             while (now < end)
             {
-                now = Instant.Max(new Instant(now), Instant.Min(one.Engine.NextDeadline, other.Engine.NextDeadline)).Ticks;
+                now = Instant.Max(now, Instant.Min(one.Engine.NextDeadline, other.Engine.NextDeadline));
                 one.Tick(now);
                 other.Tick(now);
                 while (one.DeliverTo(other, now) | other.DeliverTo(one, now))
@@ -68,7 +68,7 @@ internal static class EngineMemory
         return side.Engine;
     }
 
-    private static Moment At(long ticks) => new(ticks, 1 + (ulong)(ticks / TimeSpan.TicksPerMicrosecond));
+    private static Moment At(Instant now) => new(now, 1 + (ulong)(now.Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>One engine, or only the identity of one.</summary>
     private sealed class Side
@@ -91,7 +91,7 @@ internal static class EngineMemory
             _arrived = new byte[LargestPacket];
             _engine = new GossipEngine(
                 new EngineOptions { Self = _instance, Endpoint = _endpoint, ClusterHash = Cluster, Timing = ProtocolTiming.Lan, RandomSeed = (ulong)number + 1 }, _outbox);
-            _engine.Start(At(0), joining: false);
+            _engine.Start(At(Instant.Zero), joining: false);
         }
 
         public GossipEngine Engine => _engine ?? throw new InvalidOperationException("This side has no engine.");
@@ -105,20 +105,20 @@ internal static class EngineMemory
             var writer = new WireWriter(_arrived);
             writer.Skip(PacketHeader.Size);
             new MemberStatement { Subject = other._instance, State = MemberState.Alive, Endpoint = other._endpoint }.Write(ref writer);
-            Engine.OnPacket(At(0), new PacketSource(other._endpoint, 0), writer.Written);
+            Engine.OnPacket(At(Instant.Zero), new PacketSource(other._endpoint, 0), writer.Written);
             _outbox.Clear();
         }
 
-        public void Tick(long now)
+        public void Tick(Instant now)
         {
-            if (Engine.NextDeadline <= new Instant(now))
+            if (Engine.NextDeadline <= now)
             {
                 Engine.OnTick(At(now));
             }
         }
 
         /// <summary>Delivers all waiting packets at once. Returns false when there were none.</summary>
-        public bool DeliverTo(Side other, long now)
+        public bool DeliverTo(Side other, Instant now)
         {
             var any = _outbox.Transmits.Count > 0;
             foreach (var transmit in _outbox.Transmits)

@@ -6,7 +6,7 @@ namespace Gossip.Primitives;
 internal abstract class Expiring
 {
     /// <summary>The time at which the item expires, on the monotonic clock. It must not change while the item is in a queue.</summary>
-    public long Deadline { get; set; }
+    public Instant Deadline { get; set; }
 
     /// <summary>Rises with each item that its queue gets.</summary>
     public long Position { get; set; }
@@ -31,8 +31,8 @@ internal sealed class DeadlineQueue<T>
     private Expiring? _tail;
     private long _added;
 
-    /// <summary><see cref="long.MaxValue"/> if the queue is empty.</summary>
-    public long EarliestDeadline => FindFirst()?.Deadline ?? long.MaxValue;
+    /// <summary><see cref="Instant.Never"/> if the queue is empty.</summary>
+    public Instant EarliestDeadline => FindFirst()?.Deadline ?? Instant.Never;
 
     public void Add(T item)
     {
@@ -67,7 +67,7 @@ internal sealed class DeadlineQueue<T>
     }
 
     /// <summary>Gets the first item, if it has expired. It stays in the queue.</summary>
-    public bool TryPeekExpired(long now, [NotNullWhen(true)] out T? item)
+    public bool TryPeekExpired(Instant now, [NotNullWhen(true)] out T? item)
     {
         item = (T?)FindFirst();
         return item is not null && item.Deadline <= now;

@@ -1,6 +1,6 @@
 namespace Gossip.Primitives;
 
-/// <summary>A token bucket that starts full. Times are monotonic ticks. Not thread-safe: see <see cref="Throttle"/>.</summary>
+/// <summary>A token bucket that starts full. Not thread-safe: see <see cref="Throttle"/>.</summary>
 /// <param name="burst">The most tokens that the bucket holds.</param>
 /// <param name="perPeriod">The tokens that are added in each period.</param>
 /// <param name="period">The period.</param>
@@ -8,18 +8,18 @@ namespace Gossip.Primitives;
 internal sealed class RateLimiter(int burst, int perPeriod, TimeSpan period, bool isGradual)
 {
     private double _tokens = burst;
-    private long? _refilledAt;
+    private Instant? _refilledAt;
 
     /// <summary>Creates a limit of <paramref name="count"/> tokens in each period. A period begins with the first use after the previous period.</summary>
     public static RateLimiter FixedWindow(int count, TimeSpan period) => new(count, count, period, isGradual: false);
 
     /// <summary>Whether <see cref="TryTake"/> would succeed.</summary>
-    public bool Has(int tokens, long now)
+    public bool Has(int tokens, Instant now)
     {
         var elapsed = now - (_refilledAt ??= now);
-        if (isGradual || elapsed >= period.Ticks)
+        if (isGradual || elapsed >= period)
         {
-            _tokens = Math.Min(burst, _tokens + ((double)elapsed / period.Ticks * perPeriod));
+            _tokens = Math.Min(burst, _tokens + (elapsed / period * perPeriod));
             _refilledAt = now;
         }
 
@@ -27,7 +27,7 @@ internal sealed class RateLimiter(int burst, int perPeriod, TimeSpan period, boo
     }
 
     /// <summary>Takes all of the tokens, or none.</summary>
-    public bool TryTake(int tokens, long now)
+    public bool TryTake(int tokens, Instant now)
     {
         var isTaken = Has(tokens, now);
         _tokens -= isTaken ? tokens : 0;
@@ -45,7 +45,7 @@ internal sealed class Throttle(TimeProvider time, TimeSpan period, int count = 1
     {
         lock (_gate)
         {
-            return _limiter.TryTake(1, time.GetTicks());
+            return _limiter.TryTake(1, time.GetInstant());
         }
     }
 }

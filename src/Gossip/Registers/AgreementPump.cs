@@ -198,7 +198,7 @@ internal sealed class AgreementPump : WorkLoop, IAsyncDisposable
 
         _processOutbox(_outbox);
         _outbox.Clear();
-        _timer.Arm(_engine.NextDeadline.Ticks);
+        _timer.Arm(_engine.NextDeadline);
     }
 
     private readonly record struct Item(Action<AgreementEngine, Instant> Action, int Bytes);

@@ -13,7 +13,7 @@ internal sealed class NodeClock(CoordinationWorld world, double rate)
     public double Rate => rate;
 
     public Moment Now => new(
-        Steady(_asleepSince >= 0 ? _asleepSince : world.Now).Ticks,
+        Steady(_asleepSince >= 0 ? _asleepSince : world.Now),
         (ulong)((Epoch + (long)(world.Now * rate) + _set) / TimeSpan.TicksPerMicrosecond),
         world.Bug.BootTicks((long)(world.Now * rate)));
 

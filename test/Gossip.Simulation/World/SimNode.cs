@@ -106,7 +106,7 @@ internal sealed class SimNode(int index, NodeId id, Outbox outbox)
         }
     }
 
-    public Moment At(SimWorld world) => new(world.Now + TickOffset, WallMicros(world));
+    public Moment At(SimWorld world) => new(new Instant(world.Now + TickOffset), WallMicros(world));
 
     public ulong WallMicros(SimWorld world) =>
         (ulong)((long)SimWorld.EpochMicros + (world.Now / TimeSpan.TicksPerMicrosecond) + WallSkewMicros);

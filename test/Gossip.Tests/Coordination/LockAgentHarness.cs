@@ -37,7 +37,7 @@ internal sealed class LockAgentHarness
     /// <summary>Whether changes stay in <see cref="Unanswered"/> until the test answers them or they time out.</summary>
     public bool IsCut { get; set; }
 
-    public Moment Now => new(Steady.Ticks, (ulong)(WallTicks / TimeSpan.TicksPerMicrosecond), (Steady + TimeSpan.FromTicks(SleptTicks)).Ticks);
+    public Moment Now => new(Steady, (ulong)(WallTicks / TimeSpan.TicksPerMicrosecond), Steady.Ticks + SleptTicks);
 
     /// <summary>Replaces the agent. Call it before the first request.</summary>
     public void UseLeaseTime(TimeSpan leaseTime) => Agent = new LockAgent(Self, "here", leaseTime, _outbox);

@@ -15,7 +15,7 @@ internal sealed class EngineHarness
     private const long Connection = 9;
     private readonly Outbox _outbox = new();
     private readonly List<SentPacket> _sent = [];
-    private long _ticks;
+    private Instant _now;
 
     public EngineHarness(EngineOptions options)
     {
@@ -34,7 +34,7 @@ internal sealed class EngineHarness
 
     public List<EngineEvent> Events { get; } = [];
 
-    public Moment Now => new(_ticks, WallStart + (ulong)(_ticks / TimeSpan.TicksPerMicrosecond));
+    public Moment Now => new(_now, WallStart + (ulong)(_now.Ticks / TimeSpan.TicksPerMicrosecond));
 
     public static EngineHarness Started(char name, params ReadOnlySpan<char> members)
     {
@@ -62,14 +62,14 @@ internal sealed class EngineHarness
     /// <summary>Lets time pass; the engine ticks whenever it asked for it.</summary>
     public void Advance(TimeSpan time)
     {
-        var end = _ticks + time.Ticks;
-        while (Engine.NextDeadline <= new Instant(end))
+        var end = _now + time;
+        while (Engine.NextDeadline <= end)
         {
-            _ticks = Math.Max(_ticks, Engine.NextDeadline.Ticks);
+            _now = Instant.Max(_now, Engine.NextDeadline);
             Do((engine, now) => engine.OnTick(now));
         }
 
-        _ticks = end;
+        _now = end;
     }
 
     public void Receive(PacketSource source, byte[] packet) => Do((engine, now) => engine.OnPacket(now, source, packet));

@@ -36,7 +36,7 @@ public sealed class EngineMutationTests
     {
         var engine = Start(out var outbox);
         var pauses = new Random(Fuzz.Seed);
-        var now = new Moment(0, 1);
+        var now = new Moment(Instant.Zero, 1);
         var (refused, taken) = (0, 0);
         byte[][] golden = [.. GoldenPackets.Control.Select(packet => packet.Bytes), .. GoldenPackets.Data.Select(packet => packet.Bytes)];
         var source = new PacketSource(stream ? default : GoldenPackets.EndpointA, stream ? Connection : 0);
@@ -60,7 +60,7 @@ public sealed class EngineMutationTests
             }
 
             outbox.Clear();
-            now = new Moment(now.Ticks + pauses.Next((int)TimeSpan.TicksPerMillisecond), now.WallMicros + 1);
+            now = new Moment(now.Time + TimeSpan.FromTicks(pauses.Next((int)TimeSpan.TicksPerMillisecond)), now.WallMicros + 1);
             if (engine.NextDeadline <= now.Time)
             {
                 engine.OnTick(now);
@@ -96,7 +96,7 @@ public sealed class EngineMutationTests
                 MetadataLimits = new MetadataLimits { MaxBytes = MaxFactBytes },
             },
             outbox);
-        var now = new Moment(0, 1);
+        var now = new Moment(Instant.Zero, 1);
         engine.Start(now, joining: false);
         engine.ChangeMetadata(now, [new MetadataEdit(MetadataKind.Tag, "mine", true)]);
         engine.OnPacket(now, new PacketSource(GoldenPackets.EndpointA, 0), GoldenPackets.Ping());

@@ -8,11 +8,11 @@ namespace Gossip.Tests.Performance;
 /// <summary>Engines that know each other from the start, and a network between them that loses nothing and allocates nothing.</summary>
 internal sealed class LosslessEngines
 {
-    private static readonly long Step = TimeSpan.FromMilliseconds(5).Ticks;
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(5);
     private readonly Outbox[] _outboxes;
     private readonly NodeEndpoint[] _endpoints;
     private readonly byte[] _arrived = new byte[1 << 20];
-    private long _ticks;
+    private Instant _now;
 
     public LosslessEngines(int nodes, TimeSpan syncInterval)
     {
@@ -45,7 +45,7 @@ internal sealed class LosslessEngines
     /// <summary>How many broadcasts were handed up, at all nodes together.</summary>
     public int Heard { get; private set; }
 
-    private Moment Now => new(_ticks, 1 + (ulong)(_ticks / TimeSpan.TicksPerMicrosecond));
+    private Moment Now => new(_now, 1 + (ulong)(_now.Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>Sends a packet from one node to another.</summary>
     public void Tell(int from, int to, in MemberStatement statement)
@@ -61,11 +61,11 @@ internal sealed class LosslessEngines
 
     public void Advance(TimeSpan time)
     {
-        for (var end = _ticks + time.Ticks; _ticks < end; _ticks += Step)
+        for (var end = _now + time; _now < end; _now += Step)
         {
             for (var i = 0; i < Engines.Length; i++)
             {
-                if (Engines[i].NextDeadline <= new Instant(_ticks))
+                if (Engines[i].NextDeadline <= _now)
                 {
                     Engines[i].OnTick(Now);
                 }

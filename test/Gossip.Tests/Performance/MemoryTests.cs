@@ -42,7 +42,7 @@ public sealed class MemoryTests
     {
         var outbox = new Outbox();
         var engine = new GossipEngine(TestNodes.Options('a') with { MaxMembers = members + 1 }, outbox);
-        var now = new Moment(1, 1);
+        var now = new Moment(new Instant(1), 1);
         engine.Start(now, joining: false);
         var packet = new byte[1024];
         for (var i = 1; i <= members; i++)

@@ -10,7 +10,7 @@ public sealed class BlockingCheckTests
     {
         var starts = Enumerable.Range(0, 10_000).Select(static step => step * TimeSpan.TicksPerSecond / 10_000).ToList();
 
-        Assert.All(starts, static now => Assert.InRange(BlockingCheck.DelayAt(now).TotalMilliseconds, 1, 11));
-        Assert.Equal(101, starts.Select(static now => now + BlockingCheck.DelayAt(now).Ticks).Distinct().Count());
+        Assert.All(starts, static now => Assert.InRange(BlockingCheck.DelayAt(new Instant(now)).TotalMilliseconds, 1, 11));
+        Assert.Equal(101, starts.Select(static now => now + BlockingCheck.DelayAt(new Instant(now)).Ticks).Distinct().Count());
     }
 }

@@ -17,22 +17,22 @@ public sealed class DeadlineQueueTests
         int[] timeouts = [30, 30, 30, 5, 200];
         for (var now = 0; now < 3000; now++)
         {
-            model.Add(new Item { Deadline = now + timeouts[random.Next(timeouts.Length)] });
+            model.Add(new Item { Deadline = new Instant(now + timeouts[random.Next(timeouts.Length)]) });
             queue.Add(model[^1]);
             if (random.Next(2) == 0)
             {
                 Remove(model[random.Next(model.Count)]);
             }
 
-            foreach (var due in model.Where(item => item.Deadline <= now).ToArray())
+            foreach (var due in model.Where(item => item.Deadline <= new Instant(now)).ToArray())
             {
-                Assert.True(queue.TryPeekExpired(now, out var first));
+                Assert.True(queue.TryPeekExpired(new Instant(now), out var first));
                 Assert.Same(due, first);
                 Remove(due);
             }
 
-            Assert.False(queue.TryPeekExpired(now, out _));
-            Assert.Equal(model.Select(static item => item.Deadline).Append(long.MaxValue).Min(), queue.EarliestDeadline);
+            Assert.False(queue.TryPeekExpired(new Instant(now), out _));
+            Assert.Equal(model.Select(static item => item.Deadline).Append(Instant.Never).Min(), queue.EarliestDeadline);
         }
 
         void Remove(Item item)

@@ -14,7 +14,7 @@ public sealed class MonotonicTimeTests
     {
         var clock = new Clock(frequency, timestamp);
 
-        Assert.Equal((ticks, TimeSpan.FromTicks(1)), (clock.GetTicks(), clock.Since(ticks - 1)));
+        Assert.Equal((ticks, TimeSpan.FromTicks(1)), (clock.GetInstant().Ticks, clock.Since(new Instant(ticks - 1))));
     }
 
     private sealed class Clock(long frequency, long timestamp) : TimeProvider

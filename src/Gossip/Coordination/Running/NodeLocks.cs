@@ -275,7 +275,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         }
 
         _outbox.Clear();
-        _timer.Arm(_agent.NextDeadline.Ticks);
+        _timer.Arm(_agent.NextDeadline);
     }
 
     private void ReportUpdates()

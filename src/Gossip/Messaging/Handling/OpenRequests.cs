@@ -28,7 +28,7 @@ internal sealed class OpenRequests
     /// <summary>Creates the token source of a request. It fires when the sender cancels the request, the timeout expires, or the node stops.</summary>
     public CancellationTokenSource Open(in RequestKey key, Instant arrived, TimeSpan timeout)
     {
-        var request = new Request(key) { Deadline = (arrived + timeout).Ticks };
+        var request = new Request(key) { Deadline = arrived + timeout };
         lock (_gate)
         {
             // A sender that has dropped its state for this node reuses sequence numbers.
@@ -40,7 +40,7 @@ internal sealed class OpenRequests
             }
 
             _deadlines.Add(request);
-            Arm(new Instant(request.Deadline));
+            Arm(request.Deadline);
         }
 
         return request.Source;
@@ -105,12 +105,12 @@ internal sealed class OpenRequests
     /// <summary>Cancels the requests whose deadline is at or before <paramref name="time"/>. Returns the earliest remaining deadline.</summary>
     private Instant CancelUntil(Instant time)
     {
-        while (_deadlines.TryPeekExpired(time.Ticks, out var request))
+        while (_deadlines.TryPeekExpired(time, out var request))
         {
             Abandon(request);
         }
 
-        return new Instant(_deadlines.EarliestDeadline);
+        return _deadlines.EarliestDeadline;
     }
 
     private void Abandon(Request request)

@@ -62,7 +62,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         }
 
         Count++;
-        call.Deadline = (time.Now + call.Timeout).Ticks;
+        call.Deadline = time.Now + call.Timeout;
         ScheduleTimeout(call);
         if (hasSlot && ahead is null && HasRoomFor(call))
         {
@@ -95,7 +95,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         window.OnSent();
         context.Counters.Sent.Add();
         if (_started.Find(_lastPosted) is { Length: < CallRing.MaxLength } last && last.Number + (ulong)last.Length == number
-            && lane.IsInLastFrame(last.Number) && deadline >= new Instant(last.Deadline) && deadline < new Instant(last.Deadline) + MaxDeadlineGap)
+            && lane.IsInLastFrame(last.Number) && deadline >= last.Deadline && deadline < last.Deadline + MaxDeadlineGap)
         {
             last.Length++;
             last.Unanswered++;
@@ -104,7 +104,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
 
         var call = _sparePosts.TryPop(out var spare) ? spare : new PostedCall();
         call.Number = number;
-        call.Deadline = deadline.Ticks;
+        call.Deadline = deadline;
         call.Length = 1;
         call.Unanswered = 1;
         _lastPosted = number;
@@ -177,12 +177,12 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     /// <summary>Ends the calls that have timed out. <paramref name="hasFailures"/> is whether the latest transmission failed.</summary>
     public void Expire(Instant now, bool hasFailures)
     {
-        while (_deadlines.TryPeekExpired(now.Ticks, out var call))
+        while (_deadlines.TryPeekExpired(now, out var call))
         {
             Withdraw(call, OutcomeAtTimeout(call, hasFailures));
         }
 
-        EarliestDeadline = new Instant(_deadlines.EarliestDeadline);
+        EarliestDeadline = _deadlines.EarliestDeadline;
     }
 
     /// <summary>Ends the calls with <see cref="PendingCall.FailsFast"/> that have certainly not reached the network.</summary>
@@ -330,9 +330,9 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     private void ScheduleTimeout(PendingCall call)
     {
         _deadlines.Add(call);
-        if (new Instant(call.Deadline) < EarliestDeadline)
+        if (call.Deadline < EarliestDeadline)
         {
-            outbox.WakeBy(EarliestDeadline = new Instant(call.Deadline));
+            outbox.WakeBy(EarliestDeadline = call.Deadline);
         }
     }
 

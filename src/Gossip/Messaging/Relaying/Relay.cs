@@ -151,7 +151,7 @@ internal sealed class Relay(INodeContext host, int bytesPerSecond, MessagingCoun
         lock (_budgetGate)
         {
             var now = host.TimeProvider.GetInstant();
-            return _packets.Has(1, now.Ticks) && _bytes.TryTake(size, now.Ticks) && _packets.TryTake(1, now.Ticks);
+            return _packets.Has(1, now) && _bytes.TryTake(size, now) && _packets.TryTake(1, now);
         }
     }
 

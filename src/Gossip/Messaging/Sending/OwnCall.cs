@@ -26,7 +26,7 @@ internal sealed class OwnCall(TargetCall call, OwnDelivery own, TimeProvider tim
             return;
         }
 
-        var left = TimeSpan.Max(TimeSpan.Zero, new Instant(call.Deadline) - time.GetInstant());
+        var left = TimeSpan.Max(TimeSpan.Zero, call.Deadline - time.GetInstant());
         var timer = time.CreateTimer(_ => End(own.NoneWithin(call.Timeout)), state: null, left, Timeout.InfiniteTimeSpan);
         Interlocked.Exchange(ref _timer, timer); // a full fence: either End sees the timer, or this thread sees the end
         if (Volatile.Read(ref _hasEnded))

@@ -27,7 +27,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         }
 
         call.Timeout = options.Timeout;
-        call.Deadline = (now + options.Timeout).Ticks;
+        call.Deadline = now + options.Timeout;
         var answers = call.Owner.Own = new OwnCall(call, this, host.TimeProvider);
         var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient, Hops = options.HopsOfSend() };
         if (TryEnqueue(type, payload, options.Headers, arrival) is { } refusal)

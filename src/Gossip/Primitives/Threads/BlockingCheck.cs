@@ -7,10 +7,10 @@ namespace Gossip.Primitives;
 internal static class BlockingCheck
 {
     /// <summary>With <see cref="LeastWait"/> and a timer that is 4 ms late, the delay stays below 16 ms.</summary>
-    private const long Period = 10 * TimeSpan.TicksPerMillisecond;
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(10);
 
     /// <summary>A quick burst has moved on by then.</summary>
-    private const long LeastWait = TimeSpan.TicksPerMillisecond;
+    private static readonly TimeSpan LeastWait = TimeSpan.FromMilliseconds(1);
 
-    public static TimeSpan DelayAt(long now) => TimeSpan.FromTicks(LeastWait + Period - ((now + LeastWait) % Period));
+    public static TimeSpan DelayAt(Instant now) => LeastWait + Period - TimeSpan.FromTicks((now + LeastWait).Ticks % Period.Ticks);
 }

@@ -11,13 +11,13 @@ internal static class Watcher
     /// <summary>
     /// How long guarded sockets are left alone after one was readable. Under load, the thread then wakes at most 100 times a second, whatever the traffic.
     /// </summary>
-    private static readonly long GuardPause = TimeSpan.FromMilliseconds(20).Ticks;
+    private static readonly TimeSpan GuardPause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The longest wait. Select takes no more than 35 minutes.</summary>
-    private static readonly long MaxWait = TimeSpan.FromMinutes(30).Ticks;
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(30);
 
     private static readonly object Gate = new(); // an object, because Close waits on it
-    private static readonly Dictionary<IThreadPoolWorkItem, long> Alarms = [];
+    private static readonly Dictionary<IThreadPoolWorkItem, Instant> Alarms = [];
     private static readonly Dictionary<Socket, Action> Guards = [];
     private static readonly Dictionary<Socket, Action> Reads = [];
     private static readonly Dictionary<Socket, Action> Writes = [];
@@ -25,8 +25,8 @@ internal static class Watcher
     private static Doorbell? _bell;
 
     /// <summary>When the current wait ends by itself. Zero while the thread is about to look at all its lists again.</summary>
-    private static long _wakeAt;
-    private static long _guardAt;
+    private static Instant _wakeAt;
+    private static Instant _guardAt;
 
     /// <summary>Queues an item to the workers after a delay, which may be infinite. Replaces the item's earlier alarm.</summary>
     public static void SetAlarm(IThreadPoolWorkItem item, TimeSpan delay)
@@ -39,7 +39,7 @@ internal static class Watcher
             }
             else
             {
-                WakeBy(Alarms[item] = TimeProvider.System.GetTicks() + delay.Ticks);
+                WakeBy(Alarms[item] = TimeProvider.System.GetInstant() + delay);
             }
         }
     }
@@ -58,8 +58,8 @@ internal static class Watcher
             Closing.Add(socket);
             while (Closing.Contains(socket))
             {
-                WakeBy(0);
-                Monitor.Wait(Gate, TimeSpan.FromTicks(GuardPause));
+                WakeBy(Instant.Zero);
+                Monitor.Wait(Gate, GuardPause);
             }
         }
     }
@@ -74,12 +74,12 @@ internal static class Watcher
                 return;
             }
 
-            WakeBy(0);
+            WakeBy(Instant.Zero);
             list[socket] = callback;
         }
     }
 
-    private static void WakeBy(long time)
+    private static void WakeBy(Instant time)
     {
         if (_bell is null)
         {
@@ -89,7 +89,7 @@ internal static class Watcher
         }
         else if (time < _wakeAt && _bell.TryRing())
         {
-            _wakeAt = 0; // after a failure, the next call rings again
+            _wakeAt = Instant.Zero; // after a failure, the next call rings again
         }
     }
 
@@ -107,7 +107,7 @@ internal static class Watcher
                 Workers.OnFailed(e);
                 lock (Gate)
                 {
-                    Monitor.Wait(Gate, TimeSpan.FromTicks(GuardPause));
+                    Monitor.Wait(Gate, GuardPause);
                 }
             }
         }
@@ -121,12 +121,12 @@ internal static class Watcher
             TimeSpan wait;
             lock (Gate)
             {
-                _wakeAt = 0;
-                var now = TimeProvider.System.GetTicks();
+                _wakeAt = Instant.Zero;
+                var now = TimeProvider.System.GetInstant();
                 Report(bell, readable, writable, failed, now);
                 CloseSockets();
-                _wakeAt = Math.Min(FireAlarms(now), now < _guardAt ? _guardAt : long.MaxValue);
-                wait = TimeSpan.FromTicks(_wakeAt - now + TimeSpan.TicksPerMillisecond - 1); // waits are truncated to milliseconds
+                _wakeAt = Instant.Min(FireAlarms(now), now < _guardAt ? _guardAt : Instant.Never);
+                wait = _wakeAt - now + TimeSpan.FromMilliseconds(1) - TimeSpan.FromTicks(1); // waits are truncated to milliseconds
                 readable.Add(bell.Socket);
                 readable.AddRange(Reads.Keys);
                 writable.AddRange(Writes.Keys);
@@ -151,13 +151,13 @@ internal static class Watcher
                 readable.Remove(bell.Socket);
                 lock (Gate)
                 {
-                    Monitor.Wait(Gate, TimeSpan.FromTicks(GuardPause));
+                    Monitor.Wait(Gate, GuardPause);
                 }
             }
         }
     }
 
-    private static void Report(Doorbell bell, List<Socket> readable, List<Socket> writable, List<Socket> failed, long now)
+    private static void Report(Doorbell bell, List<Socket> readable, List<Socket> writable, List<Socket> failed, Instant now)
     {
         var wasGuarding = now >= _guardAt;
         foreach (var socket in readable)
@@ -206,7 +206,7 @@ internal static class Watcher
     }
 
     /// <summary>Queues the items that are due, and returns the time of the next alarm.</summary>
-    private static long FireAlarms(long now)
+    private static Instant FireAlarms(Instant now)
     {
         var next = now + MaxWait;
         foreach (var (item, due) in Alarms)
@@ -218,7 +218,7 @@ internal static class Watcher
             }
             else
             {
-                next = Math.Min(next, due);
+                next = Instant.Min(next, due);
             }
         }
 

@@ -48,7 +48,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     }
 
     /// <summary>Gets, from the current time, the wait until work gets another thread if a quick thread blocks. Timers on Windows take 16 ms.</summary>
-    public Func<long, TimeSpan> WatchdogDelay { get; init; } = static _ => ShortWatchdogDelay;
+    public Func<Instant, TimeSpan> WatchdogDelay { get; init; } = static _ => ShortWatchdogDelay;
 
     public bool HasWaiting => !_queue.IsEmpty;
 
@@ -94,7 +94,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
         else if (!Volatile.Read(ref _isWatched) && HasWaiting && !Interlocked.Exchange(ref _isWatched, true))
         {
             _hasMoved = false;
-            _watchdog.Change(HasSeveralThreads ? ShortWatchdogDelay : WatchdogDelay(_time.GetTicks()), Timeout.InfiniteTimeSpan);
+            _watchdog.Change(HasSeveralThreads ? ShortWatchdogDelay : WatchdogDelay(_time.GetInstant()), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class WorkChain : IThreadPoolWorkItem
     private void Run()
     {
         var thread = Environment.CurrentManagedThreadId;
-        var started = _time.GetTicks();
+        var started = _time.GetInstant();
         var calls = 0L;
         var context = ExecutionContext.Capture()!;
         var synchronization = SynchronizationContext.Current;

@@ -7,11 +7,11 @@ namespace Gossip.Primitives;
 internal sealed class DeadlineTimer : IAsyncDisposable
 {
     /// <summary>The longest due time. Timers do not support more than 49 days, but a user's timeout may be longer.</summary>
-    private const long MaxDueTicks = TimeSpan.TicksPerDay;
+    private static readonly TimeSpan MaxDueTime = TimeSpan.FromDays(1);
 
     private readonly PumpClock _clock;
     private readonly ITimer _timer;
-    private long _armedFor = long.MaxValue;
+    private SharedInstant _armedFor = new(Instant.Never);
 
     /// <param name="scheduler">Provides the timer.</param>
     /// <param name="clock">The clock of the deadlines.</param>
@@ -22,7 +22,7 @@ internal sealed class DeadlineTimer : IAsyncDisposable
         _timer = scheduler.Time.CreateTimer(
             _ =>
             {
-                Volatile.Write(ref _armedFor, long.MaxValue);
+                _armedFor.Value = Instant.Never;
                 onFired();
             },
             null,
@@ -30,14 +30,14 @@ internal sealed class DeadlineTimer : IAsyncDisposable
             Timeout.InfiniteTimeSpan);
     }
 
-    public void Arm(long deadline)
+    public void Arm(Instant deadline)
     {
-        if (deadline < Volatile.Read(ref _armedFor))
+        if (deadline < _armedFor.Value)
         {
-            var now = _clock.Ticks;
-            deadline = Math.Min(deadline, now + MaxDueTicks);
-            Volatile.Write(ref _armedFor, deadline);
-            _timer.Change(TimeSpan.FromTicks(Math.Max(deadline - now, 0) + TimeSpan.TicksPerMillisecond), Timeout.InfiniteTimeSpan);
+            var now = _clock.Time;
+            deadline = Instant.Min(deadline, now + MaxDueTime);
+            _armedFor.Value = deadline;
+            _timer.Change(TimeSpan.Max(deadline - now, TimeSpan.Zero) + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -2,28 +2,20 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip.Primitives;
 
-/// <summary>
-/// The library's one form of monotonic time: a <see cref="long"/> that counts ticks of 100 ns, as <see cref="TimeSpan.Ticks"/> does, from an arbitrary start.
-/// A deadline is such a time plus the ticks of a duration. The raw timestamps of a <see cref="TimeProvider"/> have another unit on each platform.
-/// </summary>
+/// <summary>Reads a clock's monotonic time as an <see cref="Instant"/>. The raw timestamps of a <see cref="TimeProvider"/> have another unit on each platform.</summary>
 internal static class MonotonicTime
 {
     private const long NanosecondsPerSecond = TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick;
 
     /// <summary>Reads the time. The arithmetic is exact, because a <see cref="double"/> would lose the last digits of a large timestamp.</summary>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The one place that reads raw timestamps.")]
-    public static long GetTicks(this TimeProvider time) => time.TimestampFrequency switch
+    public static Instant GetInstant(this TimeProvider time) => new(time.TimestampFrequency switch
     {
         TimeSpan.TicksPerSecond => time.GetTimestamp(),
         NanosecondsPerSecond => time.GetTimestamp() / TimeSpan.NanosecondsPerTick,
         var frequency => (long)((Int128)time.GetTimestamp() * TimeSpan.TicksPerSecond / frequency),
-    };
-
-    public static Instant GetInstant(this TimeProvider time) => new(time.GetTicks());
+    });
 
     /// <summary>Gets the time that has passed since a reading of <see cref="GetInstant"/>.</summary>
     public static TimeSpan Since(this TimeProvider time, Instant earlier) => time.GetInstant() - earlier;
-
-    /// <summary>Gets the time that has passed since a reading of <see cref="GetTicks"/>.</summary>
-    public static TimeSpan Since(this TimeProvider time, long ticks) => TimeSpan.FromTicks(time.GetTicks() - ticks);
 }

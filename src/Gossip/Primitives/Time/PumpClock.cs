@@ -1,20 +1,18 @@
 namespace Gossip.Primitives;
 
 /// <summary>
-/// Provides the two times that a node's processing loop (its pump) uses: monotonic ticks since this clock was created, and a wall time that never goes back.
+/// Provides the two times that a node's processing loop (its pump) uses: the monotonic time since this clock was created, and a wall time that never goes back.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <param name="countsSleep">Whether to read the <see cref="BootClock"/> too. A clock other than the system's remains the only source of time.</param>
 internal sealed class PumpClock(TimeProvider time, bool countsSleep = false)
 {
-    private readonly long _started = time.GetTicks();
+    private readonly Instant _started = time.GetInstant();
     private ulong _latestWall;
 
-    public Moment Now => new(Ticks, WallMicros(), countsSleep && GuardedTime.IsSystem(time) ? BootClock.Ticks : 0);
+    public Moment Now => new(Time, WallMicros(), countsSleep && GuardedTime.IsSystem(time) ? BootClock.Ticks : 0);
 
-    public long Ticks => time.GetTicks() - _started;
-
-    public Instant Time => new(Ticks);
+    public Instant Time => Instant.Zero + time.Since(_started);
 
     /// <summary>Converts a value of <see cref="Time"/> to wall time.</summary>
     public DateTimeOffset ToWallTime(Instant instant) => time.GetUtcNow() - (Time - instant);

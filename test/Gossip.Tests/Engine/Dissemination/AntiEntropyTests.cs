@@ -140,7 +140,7 @@ public class AntiEntropyTests
         List<TimeSpan> comparisons = [];
         for (var now = TimeSpan.Zero; now < time; now += TimeSpan.FromMilliseconds(10))
         {
-            context.Now = new Moment(now.Ticks, 0);
+            context.Now = new Moment(Instant.Zero + now, 0);
             if (now.Ticks % TimeSpan.TicksPerSecond == 0 && hasNews(now))
             {
                 context.Rumours.SpreadMember(member);

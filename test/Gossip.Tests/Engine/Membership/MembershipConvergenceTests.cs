@@ -108,7 +108,7 @@ public class MembershipConvergenceTests
 
         if (afterSuspicions)
         {
-            context.Now = new Moment(context.Timing.SuspicionMax(context.Table.Count).Ticks, 0);
+            context.Now = new Moment(Instant.Zero + context.Timing.SuspicionMax(context.Table.Count), 0);
             rules.OnTick();
         }
 

@@ -27,7 +27,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     public static int MaxInDatagram(EngineOptions options) => options.MaxDatagramSize - PacketHeader.Size - FramingOverhead;
 
     /// <summary>Charges an answer to the rate limit. Returns false if the answer would exceed it.</summary>
-    public bool TryConsumeBudget(int bytes) => _budget.TryTake(bytes, context.Now.Time.Ticks);
+    public bool TryConsumeBudget(int bytes) => _budget.TryTake(bytes, context.Now.Time);
 
     public void OnWant(ReadOnlySpan<byte> body, in PacketSource source, Member sender)
     {

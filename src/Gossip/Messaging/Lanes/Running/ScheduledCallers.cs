@@ -123,7 +123,7 @@ internal sealed class ScheduledCallers(TimeProvider time, Action<IThreadPoolWork
         {
             _isAlarmSet = true;
             _alarm ??= CreateAlarm();
-            _alarm.Change(BlockingCheck.DelayAt(now.Ticks), Timeout.InfiniteTimeSpan);
+            _alarm.Change(BlockingCheck.DelayAt(now), Timeout.InfiniteTimeSpan);
         }
     }
 
