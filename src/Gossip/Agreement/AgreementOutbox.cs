@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -30,7 +32,7 @@ internal sealed class AgreementOutbox
     public List<(NodeId To, TurnMessage Message)> Turns { get; } = [];
 
     /// <summary>Finished requests for turns, each with the number of the granted turn. The number 0 means that the caller continues without a turn.</summary>
-    public List<(long Ticket, ulong Number)> GrantedTurns { get; } = [];
+    public List<(Ticket Ticket, ulong Number)> GrantedTurns { get; } = [];
 
     /// <summary>Events for the log.</summary>
     public List<AgreementEvent> Events { get; } = [];

@@ -43,7 +43,7 @@ internal sealed class PendingCall(bool isChange, ResumingCallers callers) : IThr
         }
 
         var mayHaveHappened = isChange && Volatile.Read(ref _hasBegun);
-        return new ClientResult(0, mayHaveHappened ? ClientStatus.Abandoned : ClientStatus.Stopped);
+        return new ClientResult(Ticket.None, mayHaveHappened ? ClientStatus.Abandoned : ClientStatus.Stopped);
     }
 
     public void Complete(ClientResult result, string diagnosis, string? supersedingTableDescription)

@@ -8,11 +8,11 @@ namespace Gossip.Registers;
 /// <summary>Passes reads, changes and turns to a register's engine, and completes each one when the engine's output has its ticket.</summary>
 internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump, INodeContext node)
 {
-    private readonly Dictionary<long, PendingCall> _calls = [];
-    private readonly Dictionary<long, Action<ClientResult>> _changeCallbacks = [];
-    private readonly Dictionary<long, TurnHandle> _turns = [];
+    private readonly Dictionary<Ticket, PendingCall> _calls = [];
+    private readonly Dictionary<Ticket, Action<ClientResult>> _changeCallbacks = [];
+    private readonly Dictionary<Ticket, TurnHandle> _turns = [];
     private readonly ResumingCallers _callers = new(node.ThreadTime, pump.RunHere);
-    private long _lastTicket;
+    private Ticket _lastTicket;
 
     /// <summary>The slow flushes of this node's disk, which the error of a failed call mentions.</summary>
     public SlowFlushes? Flushes { get; init; }
@@ -22,13 +22,14 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     /// call).
     /// </summary>
     public async ValueTask<ClientResult> CallAsync(
-        bool isChange, Action<AgreementEngine, Instant, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
+        bool isChange, Action<AgreementEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var call = new PendingCall(isChange, _callers);
         pump.Enqueue((engine, now) =>
         {
-            _calls.Add(++_lastTicket, call);
+            _lastTicket = _lastTicket.Next();
+            _calls.Add(_lastTicket, call);
             call.Begin();
             begin(engine, now, _lastTicket);
         });
@@ -56,7 +57,8 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     /// <summary>Requests a change to the register. Must be called on the pump, which later calls <paramref name="onResult"/> with the result.</summary>
     public void RequestChange(ReadOnlyMemory<byte> body, Instant deadline, bool isUrgent, Action<ClientResult> onResult)
     {
-        _changeCallbacks.Add(++_lastTicket, onResult);
+        _lastTicket = _lastTicket.Next();
+        _changeCallbacks.Add(_lastTicket, onResult);
         engine.Change(pump.Now, _lastTicket, body, deadline, isUrgent);
     }
 
@@ -68,7 +70,8 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
         pump.Post(
             (engine, now) =>
             {
-                _turns.Add(++_lastTicket, turn);
+                _lastTicket = _lastTicket.Next();
+                _turns.Add(_lastTicket, turn);
                 engine.Turns.Request(now, _lastTicket, now + timeout);
             },
             runInline: true);

@@ -44,7 +44,7 @@ internal sealed class RegisterMetrics
 
     /// <summary>Measures <see cref="RegisterCalls.CallAsync"/>.</summary>
     public async ValueTask<ClientResult> MeasureAsync(
-        AgreementHost host, bool isChange, Action<AgreementEngine, Instant, long> begin, TimeSpan timeout, CancellationToken cancellationToken)
+        AgreementHost host, bool isChange, Action<AgreementEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var started = _node.TimeProvider.GetInstant();
         var tags = new TagList { _node.Meter.NodeTag, TagOf(host), { "gossip.operation", isChange ? "change" : "read" } };

@@ -9,10 +9,10 @@ namespace Gossip.Registers;
 /// </summary>
 internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngine, Instant> readView)
 {
-    private readonly Dictionary<long, TaskCompletionSource<RegisterSurvey>> _surveys = [];
+    private readonly Dictionary<Ticket, TaskCompletionSource<RegisterSurvey>> _surveys = [];
     private TaskCompletionSource<TableSuccession> _nextSuccession = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HistoryId _historyId;
-    private long _lastTicket;
+    private Ticket _lastTicket;
 
     /// <summary>
     /// Asks the members for their copies of the register. If <paramref name="recover"/> is true, this node then creates a successor from the latest copy.
@@ -24,7 +24,8 @@ internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngi
         pump.Post((engine, now) =>
         {
             readView(engine, now);
-            _surveys.Add(++_lastTicket, completion);
+            _lastTicket = _lastTicket.Next();
+            _surveys.Add(_lastTicket, completion);
             if (recover)
             {
                 engine.Recover(now, _lastTicket);

@@ -16,8 +16,8 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     private readonly Queue<Action<CoordinationNode>> _held = [];
     private readonly List<AcceptorRecord> _log = [];
     private readonly List<AcceptorRecord> _unflushed = [];
-    private readonly Dictionary<long, Action<ClientResult>> _calls = [];
-    private readonly Dictionary<long, CoordinationChange> _changes = [];
+    private readonly Dictionary<Ticket, Action<ClientResult>> _calls = [];
+    private readonly Dictionary<Ticket, CoordinationChange> _changes = [];
     private AgreementOutbox _outbox = new();
     private LockOutbox _locks = new();
     private short _stores;
@@ -207,11 +207,11 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
 
     private long GetFloor() => world.Bug.Floor((long)Clock.Now.WallMicros);
 
-    private void Begin(Action<AgreementEngine, Instant, long> call, Action<ClientResult> then)
+    private void Begin(Action<AgreementEngine, Instant, Ticket> call, Action<ClientResult> then)
     {
         var ticket = FirstCall + ++_lastCall;
-        _calls.Add(ticket, then);
-        Call((engine, now) => call(engine, now, ticket));
+        _calls.Add(new Ticket(ticket), then);
+        Call((engine, now) => call(engine, now, new Ticket(ticket)));
     }
 
     private void Call(Action<AgreementEngine, Instant> call)

@@ -18,7 +18,7 @@ internal sealed class CountFromAnswer : CoordinationBug
     private static readonly FieldInfo Lease = typeof(LockAgent).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LockAgent), "_lease");
     private static readonly FieldInfo Term = typeof(LeaseKeeper).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LeaseKeeper), "_validity");
 
-    public override void OnResult(LockAgent agent, Moment now, long ticket, CoordinationChange change, CoordinationResult? result)
+    public override void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result)
     {
         agent.OnResult(now, ticket, result);
         if (agent.Validity is { } term && change is OpenLease or RenewLease && result?.Outcome == CoordinationOutcome.Done)
@@ -130,7 +130,7 @@ internal sealed class SingleRelease : CoordinationBug
 
     public override Instant Deadline(CoordinationChange change, Instant now, Instant deadline) => change is ReleaseLock ? now + Patience : deadline;
 
-    public override void OnResult(LockAgent agent, Moment now, long ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(
+    public override void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(
         now, ticket, change is ReleaseLock ? result ?? new CoordinationResult(CoordinationOutcome.Done, 0) : result is null ? null : result with { HeldLocks = [] });
 }
 

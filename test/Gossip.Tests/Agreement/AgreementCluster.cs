@@ -16,7 +16,7 @@ internal sealed class AgreementCluster
     private static readonly AgreementFormat Format = new(Values);
     private readonly Dictionary<AcceptorId, Acceptor> _acceptors = [];
     private readonly List<(Proposer Proposer, ProposerOutbox Outbox)> _proposers = [];
-    private long _ticket;
+    private Ticket _ticket;
 
     public AgreementCluster(int acceptors, int seats)
     {
@@ -90,7 +90,7 @@ internal sealed class AgreementCluster
 
     public ProposalOutcome Submit(Proposer proposer, Change change, bool insist = true)
     {
-        var ticket = ++_ticket;
+        var ticket = NextTicket();
         proposer.Submit(Now, ticket, change, Now + TimeSpan.FromSeconds(10), insist);
         Run();
         return Settled.Find(settled => settled.Ticket == ticket);
@@ -170,5 +170,11 @@ internal sealed class AgreementCluster
         {
             proposer.OnReply(Now, answer);
         }
+    }
+
+    private Ticket NextTicket()
+    {
+        _ticket = _ticket.Next();
+        return _ticket;
     }
 }

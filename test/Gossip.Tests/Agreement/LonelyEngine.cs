@@ -10,7 +10,7 @@ namespace Gossip.Tests.Agreement;
 internal sealed class LonelyEngine
 {
     private readonly AgreementSetup _setup;
-    private long _ticket;
+    private Ticket _ticket;
 
     /// <param name="node">The number of the node. Nodes 0, 1 and 2 vote.</param>
     /// <param name="hasSeat">Whether its store contains the register.</param>
@@ -90,11 +90,11 @@ internal sealed class LonelyEngine
         Outbox.Clear();
         if (recovers)
         {
-            Engine.Recover(Now, ++_ticket);
+            Engine.Recover(Now, NextTicket());
         }
         else
         {
-            Engine.Survey(Now, ++_ticket);
+            Engine.Survey(Now, NextTicket());
         }
 
         Wait(0.1);
@@ -108,5 +108,11 @@ internal sealed class LonelyEngine
         var inquiry = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(HistoryId.Incarnation, 0), To = Acceptor(0), Tag = 1 };
         Engine.OnRequest(Now, new NodeInstance(Acceptor(0).Node, 1), inquiry);
         return Outbox.Replies.Select(reply => reply.Reply).OfType<RegisterCopy>().Single();
+    }
+
+    private Ticket NextTicket()
+    {
+        _ticket = _ticket.Next();
+        return _ticket;
     }
 }

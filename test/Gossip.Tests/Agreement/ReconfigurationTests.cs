@@ -147,11 +147,11 @@ public sealed class ReconfigurationTests
         var third = _cluster.Proposer(12);
         third.Follow(_cluster.Now, opening.GetRegisterId(default), opening.Configuration, null);
 
-        third.Submit(_cluster.Now, 100, AgreementCluster.Change(12, 1, "b"), Instant.Never, takeOver: true);
+        third.Submit(_cluster.Now, new Ticket(100), AgreementCluster.Change(12, 1, "b"), Instant.Never, takeOver: true);
         _cluster.Run();
         _cluster.Pass(AgreementCluster.Timing.ResendInterval * 4);
 
-        Assert.Equal(Verdict.Decided, _cluster.Settled.Find(settled => settled.Ticket == 100).Verdict);
+        Assert.Equal(Verdict.Decided, _cluster.Settled.Find(settled => settled.Ticket == new Ticket(100)).Verdict);
         Assert.Equal((2, "a b"), (third.Register.Epoch, AgreementCluster.Text(third.Chosen)));
     }
 

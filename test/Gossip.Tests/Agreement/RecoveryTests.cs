@@ -319,15 +319,15 @@ public sealed class RecoveryTests
         var ticket = _cluster.Now.Ticks;
         if (recovers)
         {
-            _cluster[node].Engine.Recover(_cluster.Now, ticket);
+            _cluster[node].Engine.Recover(_cluster.Now, new Ticket(ticket));
         }
         else
         {
-            _cluster[node].Engine.Survey(_cluster.Now, ticket);
+            _cluster[node].Engine.Survey(_cluster.Now, new Ticket(ticket));
         }
 
         _cluster.CarryOut(_cluster[node]);
         _cluster.Run(10);
-        return Assert.Single(_cluster.Surveys, survey => survey.Ticket == ticket);
+        return Assert.Single(_cluster.Surveys, survey => survey.Ticket == new Ticket(ticket));
     }
 }

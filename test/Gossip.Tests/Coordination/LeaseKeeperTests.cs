@@ -1,4 +1,5 @@
 using Gossip.Coordination;
+using Gossip.Primitives;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;
@@ -85,7 +86,7 @@ public sealed class LeaseKeeperTests
         var request = _node.Request("a");
         _node.IsCut = true;
         _node.Pass(4);
-        _node.Agent.Confirm(_node.Now, 1, request);
+        _node.Agent.Confirm(_node.Now, new Ticket(1), request);
         _node.Pass(2.7);
 
         _node.Answer(_node.Unanswered[0]);
@@ -93,7 +94,7 @@ public sealed class LeaseKeeperTests
         Assert.Empty(_node.Confirmed);
         _node.Answer(_node.Unanswered[0]);
         _node.CarryOut();
-        Assert.Equal((1, true), Assert.Single(_node.Confirmed));
+        Assert.Equal((new Ticket(1), true), Assert.Single(_node.Confirmed));
     }
 
     [Fact]
@@ -101,13 +102,13 @@ public sealed class LeaseKeeperTests
     {
         var request = _node.Request("a");
         _node.IsCut = true;
-        _node.Agent.Confirm(_node.Now, 1, request);
+        _node.Agent.Confirm(_node.Now, new Ticket(1), request);
         _node.CarryOut();
 
         _node.Pass(3.3);
         Assert.Empty(_node.Confirmed);
         _node.Pass(0.1);
-        Assert.Equal((1, false), Assert.Single(_node.Confirmed));
+        Assert.Equal((new Ticket(1), false), Assert.Single(_node.Confirmed));
     }
 
     [Theory]

@@ -19,11 +19,11 @@ internal sealed class LockAgentHarness
 
     public List<LockUpdate> Updates { get; } = [];
 
-    public List<(long Ticket, CoordinationChange Change, Instant Deadline)> Unanswered { get; } = [];
+    public List<(Ticket Ticket, CoordinationChange Change, Instant Deadline)> Unanswered { get; } = [];
 
     public List<CoordinationChange> Sent { get; } = [];
 
-    public List<(long, bool)> Confirmed { get; } = [];
+    public List<(Ticket, bool)> Confirmed { get; } = [];
 
     /// <summary>The number of locks in the answer to each renewal.</summary>
     public List<int> ListedLocks { get; } = [];
@@ -93,7 +93,7 @@ internal sealed class LockAgentHarness
         }
     }
 
-    public void Answer((long Ticket, CoordinationChange Change, Instant Deadline) item)
+    public void Answer((Ticket Ticket, CoordinationChange Change, Instant Deadline) item)
     {
         Unanswered.Remove(item);
         State = State.Apply(item.Change, out var result);

@@ -168,16 +168,16 @@ public sealed class LockAgentTests
     public void Confirmation_asks_the_majority_and_fails_after_a_loss()
     {
         var request = _node.Request("a");
-        _node.Agent.Confirm(_node.Now, 1, request);
-        _node.Agent.Confirm(_node.Now, 2, request + 1);
+        _node.Agent.Confirm(_node.Now, new Ticket(1), request);
+        _node.Agent.Confirm(_node.Now, new Ticket(2), request + 1);
         _node.CarryOut();
-        Assert.Equal([(2, false), (1, true)], _node.Confirmed);
+        Assert.Equal([(new Ticket(2), false), (new Ticket(1), true)], _node.Confirmed);
 
         _node.IsCut = true;
-        _node.Agent.Confirm(_node.Now, 3, request);
+        _node.Agent.Confirm(_node.Now, new Ticket(3), request);
         _node.CarryOut();
         _node.Pass(9.1);
-        Assert.Equal((3, false), _node.Confirmed[^1]);
+        Assert.Equal((new Ticket(3), false), _node.Confirmed[^1]);
     }
 
     [Fact]

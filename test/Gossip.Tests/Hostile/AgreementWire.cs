@@ -23,7 +23,7 @@ internal sealed class AgreementWire
     private readonly AgreementLinks[] _links = new AgreementLinks[Nodes];
     private readonly AgreementNotice?[] _told = new AgreementNotice?[Nodes];
     private readonly Queue<ulong>[] _turns = [.. Enumerable.Range(0, Nodes).Select(_ => new Queue<ulong>())];
-    private long _ticket;
+    private Ticket _ticket;
 
     public AgreementWire(ulong seed)
     {
@@ -143,19 +143,19 @@ internal sealed class AgreementWire
         {
             case 0:
                 var version = (node.Engine.Known?.State as TableState)?.Version ?? default;
-                node.Engine.Change(Now, ++_ticket, TableFormat.Encode(new InsertRow(version, $"row-{_ticket}", new byte[8], IsTerminal: false, Floor: 0)), Now + Timeout);
+                node.Engine.Change(Now, NextTicket(), TableFormat.Encode(new InsertRow(version, $"row-{_ticket}", new byte[8], IsTerminal: false, Floor: 0)), Now + Timeout);
                 break;
             case 1:
-                node.Engine.Read(Now, ++_ticket, Now + Timeout);
+                node.Engine.Read(Now, NextTicket(), Now + Timeout);
                 break;
             case 2:
-                node.Engine.Turns.Request(Now, ++_ticket, Now + Timeout);
+                node.Engine.Turns.Request(Now, NextTicket(), Now + Timeout);
                 break;
             case 3 when _turns[node.Node].TryDequeue(out var turn):
                 node.Engine.Turns.End(turn);
                 break;
             case 4:
-                node.Engine.Survey(Now, ++_ticket);
+                node.Engine.Survey(Now, NextTicket());
                 break;
         }
 
@@ -196,5 +196,11 @@ internal sealed class AgreementWire
         }
 
         _ = node.Engine.Diagnosis.DescribeUnavailability(Now); // the diagnosis of such a state must not fail, either
+    }
+
+    private Ticket NextTicket()
+    {
+        _ticket = _ticket.Next();
+        return _ticket;
     }
 }

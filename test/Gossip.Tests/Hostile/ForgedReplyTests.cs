@@ -44,7 +44,7 @@ public sealed class ForgedReplyTests
         var client = new RegisterClient(AgreementCluster.Life(8), new ClientTiming(), new Gossip.Primitives.SeededRandom(1), outbox);
         var register = cluster.Opening.GetRegisterId(default);
         client.Follow(Instant.Zero, register, cluster.Opening.Configuration);
-        client.Read(Instant.Zero, 1, Instant.Never);
+        client.Read(Instant.Zero, new Ticket(1), Instant.Never);
         var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [AgreementCluster.Id(9)])) { From = AgreementCluster.Id(9), Tag = outbox.Requests[0].Tag };
         client.OnReply(Instant.Zero, moved);
         Assert.Equal(1, client.Register.Epoch);

@@ -34,4 +34,4 @@ internal sealed class ChangeBacklog
 }
 
 /// <summary>A change that waits until its client has capacity for it.</summary>
-internal sealed record BackloggedChange(long Ticket, ReadOnlyMemory<byte> Body, Instant RequestedAt, Instant Deadline);
+internal sealed record BackloggedChange(Ticket Ticket, ReadOnlyMemory<byte> Body, Instant RequestedAt, Instant Deadline);

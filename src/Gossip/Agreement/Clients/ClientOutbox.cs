@@ -1,3 +1,5 @@
+using Gossip.Primitives;
+
 namespace Gossip.Agreement;
 
 /// <summary>
@@ -28,7 +30,7 @@ internal sealed class ClientOutbox
 /// <param name="SilentAcceptors">The acceptors that did not answer before the timeout.</param>
 /// <param name="WasBusy">Whether the voters were overloaded: they said so, or were still answering earlier changes of this node.</param>
 internal sealed record ClientResult(
-    long Ticket,
+    Ticket Ticket,
     ClientStatus Status,
     ReadOnlyMemory<byte> Result = default,
     RegisterValue? Value = null,

@@ -3,10 +3,10 @@ using Gossip.Primitives;
 namespace Gossip.Agreement;
 
 /// <summary>A change that has not been answered yet.</summary>
-internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long ticket, Instant deadline)
+internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, Ticket ticket, Instant deadline)
 {
     /// <summary>The ticket of the empty change that the client itself sends after an inconclusive read.</summary>
-    public const long ConfirmationTicket = 0;
+    public static readonly Ticket ConfirmationTicket = Ticket.None;
 
     /// <summary>The number of urgent changes that may overlap. The holder of a lease sends the next renewal after that part of a timeout.</summary>
     public const int UrgentOverlap = 2;
@@ -23,7 +23,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, long
 
     public ReadOnlyMemory<byte> Body { get; } = body;
 
-    public long Ticket { get; } = ticket;
+    public Ticket Ticket { get; } = ticket;
 
     public Instant Deadline { get; } = deadline;
 

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 /// <param name="Tag">The tag of the requests, which rises from one attempt to the next.</param>
 /// <param name="StartedAt">When the requests were first sent.</param>
 /// <param name="Asked">The tickets of the reads whose questions were sent, in their order.</param>
-internal sealed record ReadAttempt(QuorumRead Query, ulong Tag, Instant StartedAt, long[] Asked)
+internal sealed record ReadAttempt(QuorumRead Query, ulong Tag, Instant StartedAt, Ticket[] Asked)
 {
     /// <summary>The requests that have no reply yet.</summary>
     public List<AcceptorRequest> Unanswered { get; } = [];

@@ -18,13 +18,13 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
     /// <summary>The limit on one round's answers to questions, in bytes. Once it is reached, further readers get no answers, and ask again.</summary>
     private const int MaxRoundAnswerBytes = 16 * 1024 * 1024;
 
-    private readonly Dictionary<long, Proposal> _pending = [];
+    private readonly Dictionary<Ticket, Proposal> _pending = [];
     private readonly Dictionary<NodeInstance, List<ulong>> _sequencesOfClients = [];
     private readonly Dictionary<(NodeInstance Client, Position Known), int> _deltaCopies = [];
     private Ballot _answeredRound;
     private int _answerBytes;
     private long _bytes;
-    private long _lastTicket;
+    private Ticket _lastTicket;
 
     /// <summary>The number of changes that are waiting for an answer.</summary>
     public int WaitingCount => _pending.Count;
@@ -53,7 +53,8 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
 
         // Cap the deadline, so that a pending change does not outlast its session's results.
         var maxRemaining = timing.SessionRetention.DividedBy(2);
-        var ticket = ++_lastTicket;
+        _lastTicket = _lastTicket.Next();
+        var ticket = _lastTicket;
         _pending.Add(ticket, proposal);
         _bytes += proposal.Size;
         AddSequence(proposal.Change.Id);

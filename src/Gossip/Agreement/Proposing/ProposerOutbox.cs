@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 
@@ -35,4 +36,4 @@ internal sealed class ProposerOutbox
 /// <param name="Ballot">The ballot in which the value was chosen.</param>
 /// <param name="Leader">The other proposer to ask, if any.</param>
 internal readonly record struct ProposalOutcome(
-    long Ticket, Verdict Verdict, ReadOnlyMemory<byte> Result = default, RegisterValue? Value = null, Ballot Ballot = default, NodeInstance Leader = default);
+    Ticket Ticket, Verdict Verdict, ReadOnlyMemory<byte> Result = default, RegisterValue? Value = null, Ballot Ballot = default, NodeInstance Leader = default);

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 /// <param name="Change">The change.</param>
 /// <param name="Deadline">The time at which the client stops waiting.</param>
 /// <param name="After">See <see cref="Proposal.After"/>.</param>
-internal sealed record Submission(long Ticket, Change Change, Instant Deadline, long? After)
+internal sealed record Submission(Ticket Ticket, Change Change, Instant Deadline, long? After)
 {
     /// <summary>The outcome to report once a majority has accepted the change's round.</summary>
     public Verdict Verdict { get; set; }

@@ -8,11 +8,11 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
 {
     public const string Busy = "another recovery check is running on this node";
 
-    private long _ticket;
+    private Ticket _ticket;
 
     public RegisterCopySearch? Search { get; private set; }
 
-    public void Begin(Instant now, long ticket)
+    public void Begin(Instant now, Ticket ticket)
     {
         if (Search is not null || context.HistoryId.IsNone)
         {
@@ -50,4 +50,4 @@ internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)
 /// <param name="HistoryId">The register.</param>
 /// <param name="Copies">The copies that the members reported, latest first.</param>
 /// <param name="Refusal">The reason why there is no result, or null.</param>
-internal sealed record RegisterSurvey(long Ticket, HistoryId HistoryId, ImmutableArray<RegisterCopy> Copies, string? Refusal);
+internal sealed record RegisterSurvey(Ticket Ticket, HistoryId HistoryId, ImmutableArray<RegisterCopy> Copies, string? Refusal);

@@ -14,7 +14,7 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     /// </summary>
     public static readonly TimeSpan SkipTime = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<ulong, (long Ticket, Instant Deadline, NodeId Asked)> _waiting = [];
+    private readonly Dictionary<ulong, (Ticket Ticket, Instant Deadline, NodeId Asked)> _waiting = [];
     private readonly Dictionary<ulong, NodeId> _held = [];
     private (NodeId Voter, Instant Until) _skipped;
     private ulong _lastNumber;
@@ -25,7 +25,7 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
     /// Requests a turn from the first of <paramref name="voters"/> that has not just been unreachable. If there is no such voter, the caller continues at once
     /// without a turn.
     /// </summary>
-    public void Request(Instant now, long ticket, Instant deadline, IEnumerable<NodeId> voters)
+    public void Request(Instant now, Ticket ticket, Instant deadline, IEnumerable<NodeId> voters)
     {
         var node = voters.FirstOrDefault(voter => voter != _skipped.Voter || now >= _skipped.Until);
         if (node.IsNone)
@@ -79,7 +79,7 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
 
     public void Stop() => Release(static _ => true);
 
-    private void Release(Func<(long Ticket, Instant Deadline, NodeId Asked), bool> predicate)
+    private void Release(Func<(Ticket Ticket, Instant Deadline, NodeId Asked), bool> predicate)
     {
         foreach (var (number, request) in _waiting.Where(request => predicate(request.Value)).ToArray())
         {
@@ -89,5 +89,5 @@ internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
         }
     }
 
-    private void Finish(long ticket, ulong number) => outbox.GrantedTurns.Add((ticket, number));
+    private void Finish(Ticket ticket, ulong number) => outbox.GrantedTurns.Add((ticket, number));
 }

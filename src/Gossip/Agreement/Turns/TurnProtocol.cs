@@ -15,7 +15,7 @@ internal sealed class TurnProtocol(AgreementContext context)
 
     /// <summary>Asks the first voter that is present for a turn to read and then write.</summary>
     /// <remarks>All nodes must ask the same voter. They cannot ask the coordinator, because a node learns of it only from its first write.</remarks>
-    public void Request(Instant now, long ticket, Instant deadline)
+    public void Request(Instant now, Ticket ticket, Instant deadline)
     {
         var voters = context.Configuration?.Acceptors ?? [];
         _pending.Request(now, ticket, deadline, voters.Select(static voter => voter.Node).Where(context.IsPresent));

@@ -9,7 +9,7 @@ namespace Gossip.Agreement;
 internal sealed class CoordinatorTakeover(AgreementContext context)
 {
     /// <summary>The ticket of the requests for a round. No caller waits for their results.</summary>
-    public const long InternalTicket = -1;
+    public static readonly Ticket InternalTicket = new(-1);
 
     private Instant _neededSince = Instant.Never;
     private Instant _requestedAt = Instant.LongAgo;

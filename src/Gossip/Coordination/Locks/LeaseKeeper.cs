@@ -18,8 +18,8 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(5);
 
     private readonly LeaseTiming _timing = new(leaseTime);
-    private readonly List<long> _queuedConfirmations = [];
-    private readonly List<long> _inFlightConfirmations = [];
+    private readonly List<Ticket> _queuedConfirmations = [];
+    private readonly List<Ticket> _inFlightConfirmations = [];
 
     /// <summary>The version up to which this node knows its grants. A renewal asks only for later ones.</summary>
     private long _listedThrough;
@@ -32,7 +32,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
 
     /// <summary>The latest renewal, until it is answered or replaced.</summary>
     private AwaitedRenewal? _awaited;
-    private long _lastAnsweredTicket;
+    private Ticket _lastAnsweredTicket;
     private bool _watches;
     private bool _isWatchSent;
     private Instant _renewAt = Instant.Never;
@@ -75,7 +75,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
     }
 
     /// <summary>Makes a renewal due, whose result goes to <see cref="LockOutbox.Confirmed"/>.</summary>
-    public void Confirm(long ticket) => _queuedConfirmations.Add(ticket);
+    public void Confirm(Ticket ticket) => _queuedConfirmations.Add(ticket);
 
     /// <summary>Ends the lease, for example when the node stops. Other nodes then get its locks at once.</summary>
     public void Close(in Moment now)
@@ -218,7 +218,7 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         _queuedConfirmations.Clear();
         operations.Send(now, new RenewLease(lease, _listedThrough), _timing.RenewalTimeout, (completedAt, result) =>
         {
-            if (lease != Number || ticket < _lastAnsweredTicket)
+            if (lease != Number || _lastAnsweredTicket.IsAfter(ticket))
             {
                 return; // the answer belongs to an earlier lease, or a later one has overtaken it
             }
@@ -284,5 +284,5 @@ internal sealed class LeaseKeeper(NodeInstance self, string address, TimeSpan le
         _inFlightConfirmations.Clear();
     }
 
-    private readonly record struct AwaitedRenewal(long Ticket, Instant ReplaceAt);
+    private readonly record struct AwaitedRenewal(Ticket Ticket, Instant ReplaceAt);
 }

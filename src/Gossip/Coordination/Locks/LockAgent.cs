@@ -58,7 +58,7 @@ internal sealed class LockAgent
     }
 
     /// <summary>Handles the result of an operation. The result is null if the operation timed out.</summary>
-    public void OnResult(in Moment now, long ticket, CoordinationResult? result)
+    public void OnResult(in Moment now, Ticket ticket, CoordinationResult? result)
     {
         if (_operations.Take(ticket) is { } callback)
         {
@@ -91,7 +91,7 @@ internal sealed class LockAgent
     /// <summary>
     /// Renews the lease immediately, to confirm that a request still holds its lock. The result is added to <see cref="LockOutbox.Confirmed"/>.
     /// </summary>
-    public void Confirm(in Moment now, long ticket, long request)
+    public void Confirm(in Moment now, Ticket ticket, long request)
     {
         _lease.CheckExpiry(now);
         if (_claims.IsHeld(request))
@@ -126,7 +126,7 @@ internal sealed class LockAgent
             {
                 _claims.Remove(claim); // the request ended with the lease, so there is nothing to release
             }
-            else if (_lease.IsOpen && claim.PendingTicket == 0 && claim.Stage is ClaimStage.Pending or ClaimStage.Releasing)
+            else if (_lease.IsOpen && claim.PendingTicket == Ticket.None && claim.Stage is ClaimStage.Pending or ClaimStage.Releasing)
             {
                 SendRequestOrRelease(now, claim);
             }

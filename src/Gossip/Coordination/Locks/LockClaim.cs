@@ -24,7 +24,7 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
     public ClaimStage Stage { get; set; } = ClaimStage.Releasing;
 
     /// <summary>The ticket (local id) of the operation in flight for this request; 0 if there is none.</summary>
-    public long PendingTicket { get; set; }
+    public Ticket PendingTicket { get; set; }
 
     /// <summary>The node that should get the lock when this request releases it, if the user chose one.</summary>
     public NodeId Next { get; set; }

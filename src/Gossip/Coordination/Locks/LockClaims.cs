@@ -64,7 +64,7 @@ internal sealed class LockClaims(LockOutbox outbox)
     /// <summary>Makes a request due, because its operation was answered or has timed out.</summary>
     public void OnOperationEnded(LockClaim claim)
     {
-        claim.PendingTicket = 0;
+        claim.PendingTicket = Ticket.None;
         _due.Enqueue(claim.Number);
     }
 
@@ -146,7 +146,7 @@ internal sealed class LockClaims(LockOutbox outbox)
     {
         foreach (var claim in _claims.Values)
         {
-            claim.PendingTicket = 0;
+            claim.PendingTicket = Ticket.None;
             if (claim.Stage == ClaimStage.Queued)
             {
                 SetStage(claim, ClaimStage.Pending);

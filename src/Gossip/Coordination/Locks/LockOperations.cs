@@ -8,18 +8,18 @@ internal sealed class LockOperations(LockOutbox outbox)
     /// <summary>How long an operation other than a renewal may take. After that, it is sent again if it is still needed.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<long, Action<Moment, CoordinationResult?>> _callbacks = [];
+    private readonly Dictionary<Ticket, Action<Moment, CoordinationResult?>> _callbacks = [];
 
     /// <summary>The ticket that the next operation gets.</summary>
-    public long NextTicket { get; private set; } = 1;
+    public Ticket NextTicket { get; private set; } = Ticket.None.Next();
 
     public void Send(in Moment now, CoordinationChange change, TimeSpan timeout, Action<Moment, CoordinationResult?> callback)
     {
         _callbacks.Add(NextTicket, callback);
         outbox.Changes.Add((NextTicket, change, now.Time + timeout));
-        NextTicket++;
+        NextTicket = NextTicket.Next();
     }
 
     /// <summary>Ends an operation, and returns its callback. Returns null if the operation has already ended.</summary>
-    public Action<Moment, CoordinationResult?>? Take(long ticket) => _callbacks.Remove(ticket, out var callback) ? callback : null;
+    public Action<Moment, CoordinationResult?>? Take(Ticket ticket) => _callbacks.Remove(ticket, out var callback) ? callback : null;
 }

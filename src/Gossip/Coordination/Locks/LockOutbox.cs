@@ -11,13 +11,13 @@ internal sealed class LockOutbox
     /// <summary>
     /// Operations to send, each with a ticket (its local id) and a deadline. Pass each result, with its ticket, to <see cref="LockAgent.OnResult"/>.
     /// </summary>
-    public List<(long Ticket, CoordinationChange Change, Instant Deadline)> Changes { get; } = [];
+    public List<(Ticket Ticket, CoordinationChange Change, Instant Deadline)> Changes { get; } = [];
 
     /// <summary>Status changes of lock requests, to report to the callers that made them.</summary>
     public List<LockUpdate> Updates { get; } = [];
 
     /// <summary>The results of <see cref="LockAgent.Confirm"/>: for each call, whether a renewal of the lease confirmed that the lock is held.</summary>
-    public List<(long Ticket, bool IsConfirmed)> Confirmed { get; } = [];
+    public List<(Ticket Ticket, bool IsConfirmed)> Confirmed { get; } = [];
 
     public void Clear()
     {

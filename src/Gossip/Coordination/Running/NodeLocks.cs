@@ -25,10 +25,10 @@ internal sealed class NodeLocks : IAsyncDisposable
     private readonly LockOutbox _outbox = new();
     private readonly LockAgent _agent;
     private readonly Dictionary<long, HeldLock> _locks = [];
-    private readonly Dictionary<long, TaskCompletionSource<bool>> _confirmations = [];
+    private readonly Dictionary<Ticket, TaskCompletionSource<bool>> _confirmations = [];
     private readonly Scheduler _scheduler;
     private readonly DeadlineTimer _timer;
-    private long _lastTicket;
+    private Ticket _lastTicket;
     private long _renewals;
     private int _watchers;
     private bool _isClosed;
@@ -111,7 +111,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         var confirmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
-            _lastTicket++;
+            _lastTicket = _lastTicket.Next();
             _confirmations.Add(_lastTicket, confirmed);
             _agent.Confirm(_pump.Clock.Now, _lastTicket, held.RequestId);
         });
@@ -308,7 +308,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         }
     }
 
-    private void OnResult(long ticket, CoordinationChange change, ClientResult answer)
+    private void OnResult(Ticket ticket, CoordinationChange change, ClientResult answer)
     {
         var result = answer.Status == ClientStatus.Done && OperationFormat.TryReadResult(answer.Result.Span, out var read) ? read : null;
         if (result is not null)

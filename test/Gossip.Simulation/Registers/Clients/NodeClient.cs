@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;
 
@@ -11,10 +12,10 @@ internal sealed class NodeClient
 
     private readonly RegisterWorld _world;
     private readonly RegisterNode _node;
-    private readonly Dictionary<long, Action<ClientResult>> _calls = [];
+    private readonly Dictionary<Ticket, Action<ClientResult>> _calls = [];
     private readonly List<TableUser> _users = [];
     private ulong _highestSent;
-    private long _lastTicket;
+    private Ticket _lastTicket;
 
     public NodeClient(RegisterWorld world, RegisterNode node)
     {
@@ -35,14 +36,14 @@ internal sealed class NodeClient
 
     public void Change(ReadOnlyMemory<byte> body, TimeSpan timeout, Action<ClientResult> then)
     {
-        var ticket = ++_lastTicket;
+        var ticket = NextTicket();
         _calls[ticket] = then;
         _node.Call((engine, now) => engine.Change(now, ticket, body, now + timeout));
     }
 
     public void Read(TimeSpan timeout, Action<ClientResult> then)
     {
-        var ticket = ++_lastTicket;
+        var ticket = NextTicket();
         _calls[ticket] = then;
         _node.Call((engine, now) => engine.Read(now, ticket, now + timeout));
     }
@@ -102,5 +103,11 @@ internal sealed class NodeClient
     {
         _world.Counts.Count(Happening.Unreachable);
         _node.Call((engine, now) => engine.OnUnreachable(now, to));
+    }
+
+    private Ticket NextTicket()
+    {
+        _lastTicket = _lastTicket.Next();
+        return _lastTicket;
     }
 }

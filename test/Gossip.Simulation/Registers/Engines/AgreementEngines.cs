@@ -20,7 +20,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     private readonly HashSet<(int, int)> _cuts = [];
     private readonly HashSet<(int, int)> _cutLinks = [];
     private long _order;
-    private long _ticket;
+    private Ticket _ticket;
 
     public Instant Now { get; private set; } = Instant.Zero + TimeSpan.FromHours(1);
 
@@ -182,25 +182,25 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public TableState? Read(int node, double seconds = 5) => (TableState?)Await(BeginRead(node, seconds), seconds).Value?.State;
 
     /// <summary>Starts a change of the register on a node. The result appears in <see cref="Results"/> under the returned ticket.</summary>
-    public long BeginChange(int node, ReadOnlyMemory<byte> body, double seconds)
+    public Ticket BeginChange(int node, ReadOnlyMemory<byte> body, double seconds)
     {
-        Members[node].Engine.Change(Now, ++_ticket, body, Now + TimeSpan.FromSeconds(seconds));
+        Members[node].Engine.Change(Now, NextTicket(), body, Now + TimeSpan.FromSeconds(seconds));
         CarryOut(Members[node]);
         return _ticket;
     }
 
     /// <summary>Starts a read of the register on a node.</summary>
-    public long BeginRead(int node, double seconds)
+    public Ticket BeginRead(int node, double seconds)
     {
-        Members[node].Engine.Read(Now, ++_ticket, Now + TimeSpan.FromSeconds(seconds));
+        Members[node].Engine.Read(Now, NextTicket(), Now + TimeSpan.FromSeconds(seconds));
         CarryOut(Members[node]);
         return _ticket;
     }
 
     /// <summary>Has an operator recover the register at a node. What became of it comes in <see cref="Surveys"/>.</summary>
-    public long Recover(int node)
+    public Ticket Recover(int node)
     {
-        Members[node].Engine.Recover(Now, ++_ticket);
+        Members[node].Engine.Recover(Now, NextTicket());
         CarryOut(Members[node]);
         return _ticket;
     }
@@ -264,7 +264,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
 
     private bool HaveMet(Member one, Member other) => one == other || Now >= Instant.Max(one.MeetsAt, other.MeetsAt);
 
-    private ClientResult Await(long ticket, double seconds)
+    private ClientResult Await(Ticket ticket, double seconds)
     {
         for (var end = Now + TimeSpan.FromSeconds(seconds + 1); Now < end && !Results.Exists(result => result.Ticket == ticket);)
         {
@@ -335,6 +335,12 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
                 yield return new AgreementPeer(other.Setup.Self.Id, other.Setup.Address, PeerPresence.Present, null); // it joined, and its notice is on the way
             }
         }
+    }
+
+    private Ticket NextTicket()
+    {
+        _ticket = _ticket.Next();
+        return _ticket;
     }
 
     internal sealed class Member

@@ -218,7 +218,7 @@ internal sealed class ExploredWorld
             {
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
                 var change = new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text);
-                part.Proposer.Submit(Instant.Zero, part.Asked, change, Instant.Never, takeOver: true);
+                part.Proposer.Submit(Instant.Zero, new Ticket(part.Asked), change, Instant.Never, takeOver: true);
             }
             else if (part.Proposer.NextDeadline <= new Instant(1))
             {

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;
 
@@ -78,7 +79,7 @@ internal sealed class Losses(RegisterWorld world)
         victims.ForEach(victim => victim.Kill());
         world.Run(Rest);
         witness.Survey = null;
-        witness.Call((engine, now) => engine.Recover(now, ticket: 1));
+        witness.Call((engine, now) => engine.Recover(now, ticket: new Ticket(1)));
         Require(Bound, () => witness.Survey is not null, "a recovery does not end");
         if (witness.Survey!.Refusal is { } refusal)
         {

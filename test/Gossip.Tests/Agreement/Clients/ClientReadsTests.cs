@@ -28,14 +28,14 @@ public sealed class ClientReadsTests
     public void Read_during_a_query_is_answered_by_the_next_query()
     {
         Write("a");
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         var first = Take();
         Assert.Equal(3, first.Count);
         var early = Reply(first[2]);
 
         Write("b");
-        _client.Read(_now, 2, Deadline);
-        _client.Read(_now, 3, Deadline);
+        _client.Read(_now, new Ticket(2), Deadline);
+        _client.Read(_now, new Ticket(3), Deadline);
         Assert.Empty(Take());
         _client.OnReply(_now, early);
         Hear(first[..2]);
@@ -53,12 +53,12 @@ public sealed class ClientReadsTests
     public void Replies_to_an_earlier_query_serve_no_read_that_began_after_it()
     {
         Write("a");
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         var late = Take().ConvertAll(Reply);
         Write("b");
-        _client.Read(_now, 2, Deadline);
+        _client.Read(_now, new Ticket(2), Deadline);
         Tick();
-        _client.Read(_now, 3, Deadline);
+        _client.Read(_now, new Ticket(3), Deadline);
         late.ForEach(reply => _client.OnReply(_now, reply));
         Assert.Equal(["1=a"], Results());
 
@@ -71,7 +71,7 @@ public sealed class ClientReadsTests
     [Fact]
     public void Unanswered_query_is_repeated_with_a_doubling_delay()
     {
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         var wait = Timing.Timeout;
         for (var i = 0; i < 6; i++)
         {
@@ -89,7 +89,7 @@ public sealed class ClientReadsTests
     public void Late_answer_of_a_replaced_register_completes_no_read()
     {
         Disagree();
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take());
         var (to, proposal) = TakeProposal();
         var answer = Propose(proposal);
@@ -107,7 +107,7 @@ public sealed class ClientReadsTests
     [Fact]
     public void Failed_read_names_the_acceptors_that_did_not_answer()
     {
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take()[1..2]);
         _now = Deadline;
         _client.OnTick(_now);
@@ -124,7 +124,7 @@ public sealed class ClientReadsTests
         Write("a");
         _cluster.Loses = request => request.To == _cluster.Ids[0];
         Write("b");
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         for (var look = 0; look < 3 && _outbox.Results.Count == 0; look++)
         {
             Hear(Take());
@@ -138,12 +138,12 @@ public sealed class ClientReadsTests
     public void Read_asks_a_proposer_if_all_acceptors_differ()
     {
         Disagree();
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take());
         var (_, proposal) = TakeProposal();
         Assert.True(proposal.Change.Body.IsEmpty);
 
-        _client.Read(_now, 2, Deadline);
+        _client.Read(_now, new Ticket(2), Deadline);
         Assert.Empty(Take()); // the round may have begun already
         var answer = Propose(proposal);
         _client.OnAnswer(_now, AgreementCluster.Id(1).Node, answer);
@@ -158,13 +158,13 @@ public sealed class ClientReadsTests
     public void Late_replies_do_not_end_the_wait_for_the_proposer()
     {
         Disagree();
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         var look = Take();
         Hear(look);
         var (_, proposal) = TakeProposal();
         var answer = Propose(proposal);
         Hear(look); // a second copy of each, and by now they agree
-        _client.Read(_now, 2, Deadline);
+        _client.Read(_now, new Ticket(2), Deadline);
         Assert.Empty(Take());
 
         Write("later");
@@ -180,7 +180,7 @@ public sealed class ClientReadsTests
     public void Proposer_answer_without_a_value_leads_to_another_query(bool isDecided)
     {
         Disagree();
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take());
         var (to, proposal) = TakeProposal();
         var answer = Propose(proposal);
@@ -195,7 +195,7 @@ public sealed class ClientReadsTests
     public void Read_asks_a_proposer_if_two_differ_and_the_third_is_silent()
     {
         Disagree();
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take()[1..]);
         Assert.Empty(_outbox.Proposals);
         Tick();
@@ -211,7 +211,7 @@ public sealed class ClientReadsTests
     public void Read_asks_a_proposer_at_once_if_two_differ_and_one_is_unreachable(bool isToldFirst)
     {
         Disagree();
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         var look = Take();
         if (isToldFirst)
         {
@@ -237,7 +237,7 @@ public sealed class ClientReadsTests
     public void Value_is_read_from_another_acceptor_if_the_first_is_unreachable()
     {
         Write("a");
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         for (var look = 0; look < 2 && _outbox.Results.Count == 0; look++)
         {
             var requests = Take();
@@ -255,7 +255,7 @@ public sealed class ClientReadsTests
     {
         _cluster.Replace(1, new Acceptor(_cluster.Ids[1]));
         _cluster.Replace(2, new Acceptor(_cluster.Ids[2]));
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take());
         Tick();
 
@@ -269,7 +269,7 @@ public sealed class ClientReadsTests
         _cluster.Loses = request => request is Install;
         _writer.TryReconfigure(Instant.Zero, _cluster.Ids[1..]);
         _cluster.Run();
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take());
         var (to, proposal) = TakeProposal();
 
@@ -284,7 +284,7 @@ public sealed class ClientReadsTests
     public void Read_of_an_old_epoch_is_redirected_to_the_new_one()
     {
         Write("a");
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         var look = Take();
         _writer.TryReconfigure(Instant.Zero, _cluster.Ids[1..]);
         _cluster.Run();
@@ -299,7 +299,7 @@ public sealed class ClientReadsTests
     public void Answer_holds_only_the_changes_that_the_client_lacks()
     {
         Write("a");
-        _client.Read(_now, 1, Deadline);
+        _client.Read(_now, new Ticket(1), Deadline);
         Hear(Take());
         var held = _client.Known!;
         Write("b");

@@ -129,7 +129,7 @@ public sealed class QuestionsTests
     {
         var node = new LonelyEngine(3, hasSeat: false);
         node.Hears(LonelyEngine.Here(0, tells: LonelyEngine.Seats));
-        node.Engine.Change(node.Now, ticket: 1, new byte[1], node.Now + (Deadline - Instant.Zero));
+        node.Engine.Change(node.Now, ticket: new Ticket(1), new byte[1], node.Now + (Deadline - Instant.Zero));
         var (to, proposal) = Assert.Single(node.Outbox.Proposals);
 
         node.Engine.OnAnswer(node.Now, to, new ProposalAnswer(proposal.Change.Id, Verdict.Decided) { Height = 77 });
@@ -146,7 +146,7 @@ public sealed class QuestionsTests
 
     private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, AgreementCluster.Change(10, ++_written, text)).Verdict);
 
-    private void Read(long ticket, Instant? deadline = null) => _client.Read(Instant.Zero, ticket, deadline ?? Deadline, new Text($"{ticket}"));
+    private void Read(long ticket, Instant? deadline = null) => _client.Read(Instant.Zero, new Ticket(ticket), deadline ?? Deadline, new Text($"{ticket}"));
 
     private List<Query> Take()
     {

@@ -28,7 +28,7 @@ public sealed class RegisterClientTests
         Assert.Equal((A, false, "7"), (sent.To, sent.Proposal.TakeOver, Encoding.ASCII.GetString(sent.Proposal.Change.Body.Span)));
         Answer(A, sent, Verdict.Decided, "yes");
         var result = Assert.Single(_outbox.Results);
-        Assert.Equal((7, ClientStatus.Done, "yes"), (result.Ticket, result.Status, Encoding.ASCII.GetString(result.Result.Span)));
+        Assert.Equal((new Ticket(7), ClientStatus.Done, "yes"), (result.Ticket, result.Status, Encoding.ASCII.GetString(result.Result.Span)));
         Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
 
         Answer(A, sent, Verdict.Decided, "no");
@@ -40,12 +40,12 @@ public sealed class RegisterClientTests
     {
         Follow();
         var sent = Enumerable.Range(1, PendingChanges.MaxInFlight).Select(ticket => Change(ticket)).ToList();
-        _client.Change(_now, 1001, "late"u8.ToArray(), _now + TimeSpan.FromTicks(1));
-        _client.Change(_now, 1002, "first"u8.ToArray(), Deadline);
-        _client.Change(_now, 1003, "second"u8.ToArray(), Deadline);
+        _client.Change(_now, new Ticket(1001), "late"u8.ToArray(), _now + TimeSpan.FromTicks(1));
+        _client.Change(_now, new Ticket(1002), "first"u8.ToArray(), Deadline);
+        _client.Change(_now, new Ticket(1003), "second"u8.ToArray(), Deadline);
         Assert.Empty(_outbox.Proposals);
 
-        _client.Change(_now, 1004, "urgent"u8.ToArray(), Deadline, isUrgent: true);
+        _client.Change(_now, new Ticket(1004), "urgent"u8.ToArray(), Deadline, isUrgent: true);
         Answer(A, TakeOne(), Verdict.Decided);
         _now += TimeSpan.FromTicks(1);
         _client.OnTick(_now);
@@ -53,8 +53,8 @@ public sealed class RegisterClientTests
         Assert.Equal("first"u8, TakeOne().Proposal.Change.Body.Span);
 
         _client.Stop();
-        Assert.Contains(_outbox.Results, static result => result is { Ticket: 1001, Status: ClientStatus.NotSent });
-        Assert.Contains(_outbox.Results, static result => result is { Ticket: 1003, Status: ClientStatus.Stopped });
+        Assert.Contains(_outbox.Results, static result => result is { Ticket.Number: 1001, Status: ClientStatus.NotSent });
+        Assert.Contains(_outbox.Results, static result => result is { Ticket.Number: 1003, Status: ClientStatus.Stopped });
     }
 
     [Theory]
@@ -65,7 +65,7 @@ public sealed class RegisterClientTests
         Follow();
         foreach (var (ticket, size) in sizes.Split(' ').Select(int.Parse).Index())
         {
-            _client.Change(_now, ticket + 1, new byte[size], Deadline);
+            _client.Change(_now, new Ticket(ticket + 1), new byte[size], Deadline);
         }
 
         Assert.Equal(expected, string.Join(' ', Take().Select(static sent => sent.Proposal.KeepsOrder ? "ordered" : "bypass")));
@@ -75,7 +75,7 @@ public sealed class RegisterClientTests
     public void Change_does_not_overtake_a_small_one_that_was_held_back()
     {
         Follow();
-        _client.Change(_now, 1, new byte[50_000], Deadline);
+        _client.Change(_now, new Ticket(1), new byte[50_000], Deadline);
         var large = TakeOne();
         var held = Change(2);
         Answer(A, large, Verdict.Decided);
@@ -96,7 +96,7 @@ public sealed class RegisterClientTests
         Follow();
         for (var ticket = 1; ticket <= 20; ticket++)
         {
-            _client.Change(_now, ticket, new byte[4096], Deadline);
+            _client.Change(_now, new Ticket(ticket), new byte[4096], Deadline);
         }
 
         Assert.Equal(expected, Take().Count(static sent => !sent.Proposal.KeepsOrder));
@@ -109,11 +109,11 @@ public sealed class RegisterClientTests
         Change(1);
         for (var ticket = 2; ticket < 2 * Sessions.MaxOutstanding; ticket++)
         {
-            _client.Change(_now, ticket, "x"u8.ToArray(), Deadline);
+            _client.Change(_now, new Ticket(ticket), "x"u8.ToArray(), Deadline);
             Take().ToList().ForEach(sent => Answer(A, sent, Verdict.Decided));
         }
 
-        _client.Change(_now, 9999, "urgent"u8.ToArray(), Deadline, isUrgent: true);
+        _client.Change(_now, new Ticket(9999), "urgent"u8.ToArray(), Deadline, isUrgent: true);
 
         Assert.Equal(KnownResult.None, Sessions.None.With(Self, Session.Empty).FindResult(TakeOne().Proposal.Change, out _));
     }
@@ -213,7 +213,7 @@ public sealed class RegisterClientTests
     public void Takeover_leaves_a_short_call_the_time_to_succeed(int callMs, int timeoutMs)
     {
         Follow();
-        _client.Change(_now, 1, new byte[1], Instant.Zero + TimeSpan.FromMilliseconds(callMs));
+        _client.Change(_now, new Ticket(1), new byte[1], Instant.Zero + TimeSpan.FromMilliseconds(callMs));
 
         Assert.InRange((_client.NextDeadline - Instant.Zero).TotalMilliseconds, timeoutMs, timeoutMs * 1.5);
     }
@@ -333,7 +333,7 @@ public sealed class RegisterClientTests
     [Fact]
     public void Unsent_change_ends_as_NotSent_at_its_deadline()
     {
-        _client.Change(_now, 1, "1"u8.ToArray(), Deadline);
+        _client.Change(_now, new Ticket(1), "1"u8.ToArray(), Deadline);
         Assert.Equal(Deadline, _client.NextDeadline);
         _now = Deadline;
         Follow();
@@ -396,7 +396,7 @@ public sealed class RegisterClientTests
     [Fact]
     public void Change_is_sent_again_to_the_voters_of_a_later_epoch()
     {
-        _client.Change(_now, 1, "1"u8.ToArray(), Deadline);
+        _client.Change(_now, new Ticket(1), "1"u8.ToArray(), Deadline);
         Assert.Empty(Take());
         Follow();
         var sent = TakeOne();
@@ -425,7 +425,7 @@ public sealed class RegisterClientTests
         {
             var test = new RegisterClientTests();
             test.Follow();
-            test._client.Change(Instant.Zero, 1, new byte[1], deadline, isUrgent);
+            test._client.Change(Instant.Zero, new Ticket(1), new byte[1], deadline, isUrgent);
             return test._client.NextDeadline;
         }
     }
@@ -435,17 +435,17 @@ public sealed class RegisterClientTests
     {
         Follow();
         Change(1);
-        _client.Read(_now, 2, Deadline);
+        _client.Read(_now, new Ticket(2), Deadline);
         _client.Stop();
 
-        Assert.Equal([(1, ClientStatus.Abandoned), (2, ClientStatus.Stopped)], _outbox.Results.Select(result => (result.Ticket, result.Status)));
+        Assert.Equal([(1, ClientStatus.Abandoned), (2, ClientStatus.Stopped)], _outbox.Results.Select(result => (result.Ticket.Number, result.Status)));
         Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
     }
 
     [Fact]
     public void Unsent_change_ends_as_Stopped_when_the_client_stops()
     {
-        _client.Change(_now, 1, new byte[1], Deadline);
+        _client.Change(_now, new Ticket(1), new byte[1], Deadline);
         _client.Stop();
         Assert.Equal(ClientStatus.Stopped, Assert.Single(_outbox.Results).Status);
     }
@@ -455,7 +455,7 @@ public sealed class RegisterClientTests
 
     private (NodeId To, Proposal Proposal) Change(long ticket)
     {
-        _client.Change(_now, ticket, Encoding.ASCII.GetBytes($"{ticket}"), Deadline);
+        _client.Change(_now, new Ticket(ticket), Encoding.ASCII.GetBytes($"{ticket}"), Deadline);
         return TakeOne();
     }
 

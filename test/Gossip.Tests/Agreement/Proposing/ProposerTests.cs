@@ -39,7 +39,7 @@ public sealed class ProposerTests
         {
             var change = new Change(new ChangeId(AgreementCluster.Life(9), (ulong)++ticket), 1, new byte[size]);
             handler.Submit(_cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), TakeOver: false, chosen.Value!.Position));
-            return handler.CreateAnswer(chosen with { Ticket = ticket, Ballot = round }).Delta is not null;
+            return handler.CreateAnswer(chosen with { Ticket = new Ticket(ticket), Ballot = round }).Delta is not null;
         });
     }
 

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Tables;
 using Gossip.Tests.Transport;
@@ -36,7 +37,7 @@ public sealed class AgreementPumpTests
         pump.Start();
         pump.Post((engine, now) =>
         {
-            engine.Change(now, 1, new byte[1], now + Call);
+            engine.Change(now, new Ticket(1), new byte[1], now + Call);
             clock.FiresAtOnce = true;
         });
         Assert.Equal(ClientStatus.NotSent, (await ended.Task.InTime()).Status);

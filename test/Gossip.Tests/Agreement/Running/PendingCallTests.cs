@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Registers;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -8,7 +9,7 @@ namespace Gossip.Tests.Agreement.Running;
 public sealed class PendingCallTests
 {
     private const int Rounds = 1000;
-    private static readonly ClientResult Done = new(1, ClientStatus.Done);
+    private static readonly ClientResult Done = new(new Ticket(1), ClientStatus.Done);
 
     private static readonly ResumingCallers Callers = new(TimeProvider.System, static () => { });
 

@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
@@ -163,7 +164,7 @@ public sealed class SuccessorFollowerTests
 
     private void Recover(int node)
     {
-        _cluster[node].Engine.Recover(_cluster.Now, _cluster.Now.Ticks);
+        _cluster[node].Engine.Recover(_cluster.Now, new Ticket(_cluster.Now.Ticks));
         _cluster.CarryOut(_cluster[node]);
         _cluster.Run(5);
         Assert.Null(_cluster.Surveys[^1].Refusal);

@@ -21,7 +21,7 @@ public sealed class PendingTurnsTests
         Assert.Equal(First, Ask(now: Instant.Zero));
         _turns.OnUnreachable(now: Instant.Zero, First);
 
-        Assert.Equal([(0L, 0UL)], _outbox.GrantedTurns);
+        Assert.Equal([(new Ticket(0), 0UL)], _outbox.GrantedTurns);
         Assert.Equal(Second, Ask(Instant.Zero + PendingTurns.SkipTime - TimeSpan.FromTicks(1)));
         Assert.Equal(First, Ask(Instant.Zero + PendingTurns.SkipTime));
     }
@@ -42,13 +42,13 @@ public sealed class PendingTurnsTests
         Assert.Empty(_outbox.GrantedTurns);
 
         _turns.OnPeers(static node => node != First);
-        Assert.Equal([(0L, 0UL)], _outbox.GrantedTurns);
+        Assert.Equal([(new Ticket(0), 0UL)], _outbox.GrantedTurns);
     }
 
     /// <summary>Requests a turn, and returns the voter that was asked.</summary>
     private NodeId Ask(Instant now)
     {
-        _turns.Request(now, ticket: now.Ticks, deadline: Instant.Never, [First, Second]);
+        _turns.Request(now, ticket: new Ticket(now.Ticks), deadline: Instant.Never, [First, Second]);
         return _outbox.Turns[^1].To;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class SuccessionClient(AgreementEngines cluster, SuccessionHisto
 {
     private const double LongestPause = 3;
 
-    private long _ticket;
+    private Ticket _ticket;
     private string? _key;
     private int _before;
     private int _rows;
@@ -25,12 +25,12 @@ internal sealed class SuccessionClient(AgreementEngines cluster, SuccessionHisto
     /// <summary>The node stopped, so the result of its call is unknown.</summary>
     public void Forget()
     {
-        (_ticket, _key, Seen) = (0, null, null);
+        (_ticket, _key, Seen) = (new Ticket(0), null, null);
     }
 
     public void Go(double seconds, double patience, SeededRandom random)
     {
-        if (_ticket == 0)
+        if (_ticket == new Ticket(0))
         {
             if (seconds >= _goesOnAt)
             {
@@ -65,6 +65,6 @@ internal sealed class SuccessionClient(AgreementEngines cluster, SuccessionHisto
             history.Wrote(_key, result.Version.Number, _before);
         }
 
-        (_ticket, _key, _goesOnAt) = (0, null, seconds + (random.NextDouble() * LongestPause));
+        (_ticket, _key, _goesOnAt) = (new Ticket(0), null, seconds + (random.NextDouble() * LongestPause));
     }
 }

@@ -344,7 +344,7 @@ internal sealed class EngineSteps
             if (engine.WaitingCount == 0 && part.Asked < _bounds.Operations)
             {
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
-                engine.Submit(Instant.Zero, part.Asked, new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), Instant.Never, takeOver: true);
+                engine.Submit(Instant.Zero, new Ticket(part.Asked), new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), Instant.Never, takeOver: true);
             }
             else if (ProposerFields.Phase(engine) == ProposerPhase.Idle && engine.NextDeadline < Instant.Never)
             {
