@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Engine;
 using Gossip.Messaging;
-using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
 

@@ -197,14 +197,14 @@ internal sealed class TopicPublisher(
             // A node that has restarted meanwhile answers as its new generation.
             var (target, outcome, error) = result.Targets[0];
             var mayFailOver = QueueGroupRoute.AllowsFailover(outcome) && attempt + 1 < group.Count;
-            var ticksForFailover = mayFailOver ? deadline - host.TimeProvider.GetInstant() : TimeSpan.Zero;
-            if (ticksForFailover <= TimeSpan.Zero)
+            var timeForFailover = mayFailOver ? deadline - host.TimeProvider.GetInstant() : TimeSpan.Zero;
+            if (timeForFailover <= TimeSpan.Zero)
             {
                 return new PublishedTarget(outcome is SendOutcome.Handled or SendOutcome.Failed ? target : node, group.Name, outcome, error);
             }
 
             counters.Failovers.Add();
-            options = options with { Timeout = ticksForFailover };
+            options = options with { Timeout = timeForFailover };
         }
     }
 }

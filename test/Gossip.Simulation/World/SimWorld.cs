@@ -334,13 +334,13 @@ internal sealed class SimWorld
 
     private void Arm(SimNode node)
     {
-        var deadline = node.Engine!.NextDeadline.Ticks;
-        if (!node.IsUp || deadline == long.MaxValue)
+        var deadline = node.Engine!.NextDeadline;
+        if (!node.IsUp || deadline == Instant.Never)
         {
             return;
         }
 
-        var at = Math.Max(Now, deadline - node.TickOffset);
+        var at = Math.Max(Now, (deadline - TimeSpan.FromTicks(node.TickOffset)).Ticks);
         if (at < node.ArmedAt)
         {
             node.ArmedAt = at;

@@ -34,6 +34,18 @@ public sealed class LockStoreMaintenanceTests
     }
 
     [Fact]
+    public void Stored_lease_with_the_longest_duration_stays()
+    {
+        var lease = Open(1);
+        var leases = _state.Locks.Leases.SetItem(lease, _state.Locks.Leases[lease] with { Duration = TimeSpan.MaxValue });
+        var timers = new LeaseTimers();
+        timers.Restart(_now);
+        timers.Advance(_now + LeaseTimers.Period);
+
+        Assert.Empty(timers.FindExpired(leases));
+    }
+
+    [Fact]
     public void New_coordinator_without_a_note_gives_each_lease_its_full_time()
     {
         Open(1);

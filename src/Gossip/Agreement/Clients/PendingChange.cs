@@ -40,7 +40,7 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, Tick
     /// <summary>Whether the change goes ahead of all others, as the renewal of a lease does.</summary>
     public bool IsUrgent { get; init; }
 
-    /// <summary>The ticks within which the caller wants the answer. The waits before a takeover are parts of them.</summary>
+    /// <summary>The time within which the caller wants the answer. The waits before a takeover are parts of it.</summary>
     public TimeSpan Budget => (Deadline - BeganAt).DividedBy(IsUrgent ? UrgentOverlap : 1);
 
     public bool IsSent { get; set; }

@@ -27,6 +27,6 @@ internal static class SlowLinks
     /// <summary>A lease of the default length must outlast this time, and a takeover after it.</summary>
     private static readonly TimeSpan LongestTransfer = TimeSpan.FromSeconds(3);
 
-    /// <summary>Gets the ticks for which a transfer may hold up an answer, provided that its receiver answers heartbeats.</summary>
+    /// <summary>Gets the time for which a transfer may hold up an answer, provided that its receiver answers heartbeats.</summary>
     public static TimeSpan GetAllowance(long bytes) => TimeSpan.FromTicks(Math.Min(bytes * TimeSpan.TicksPerSecond / SlowestBytesPerSecond, LongestTransfer.Ticks));
 }

@@ -39,7 +39,7 @@ internal sealed class LockAgent
     /// <param name="name">The name of the lock.</param>
     /// <param name="terms">The sharing rules.</param>
     /// <param name="waits">Whether to queue the request if the lock is not free.</param>
-    /// <param name="deadline">The deadline for acquiring the lock, in monotonic ticks.</param>
+    /// <param name="deadline">The deadline for acquiring the lock.</param>
     /// <returns>The number that identifies the request in <see cref="LockOutbox.Updates"/>.</returns>
     public long Request(in Moment now, string name, LockTerms terms, bool waits, Instant deadline)
     {

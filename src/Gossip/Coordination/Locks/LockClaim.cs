@@ -14,7 +14,7 @@ internal sealed class LockClaim(long number, string name, LockTerms terms, bool 
     /// <summary>Whether the request is queued if the lock is not free.</summary>
     public bool Waits { get; } = waits;
 
-    /// <summary>The deadline for acquiring the lock, in monotonic ticks.</summary>
+    /// <summary>The deadline for acquiring the lock.</summary>
     public Instant Deadline { get; } = deadline;
 
     /// <summary>

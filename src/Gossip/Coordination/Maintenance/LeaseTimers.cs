@@ -92,14 +92,14 @@ internal sealed class LeaseTimers
         foreach (var (number, lease) in leases)
         {
             _renewedAt.TryAdd(number, _runningTime); // a lease without a timer gets its full time
-            var expiry = _renewedAt[number] + lease.Duration;
-            if (expiry <= _runningTime)
+            var remaining = lease.Duration - (_runningTime - _renewedAt[number]); // a difference, because a stored duration has no upper limit
+            if (remaining <= TimeSpan.Zero)
             {
                 expired.Add(number);
             }
-            else
+            else if (remaining < _scanAt - _runningTime)
             {
-                _scanAt = TimeSpan.Min(_scanAt, expiry);
+                _scanAt = _runningTime + remaining;
             }
         }
 

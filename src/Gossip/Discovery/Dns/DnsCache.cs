@@ -2,7 +2,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Discovery;
 
-/// <summary>Caches DNS responses until their TTL expires. Times are monotonic ticks.</summary>
+/// <summary>Caches DNS responses until their TTL expires.</summary>
 internal sealed class DnsCache
 {
     public const int Capacity = 256;

@@ -42,7 +42,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
 
     public ref DatagramPath Path => ref _path;
 
-    /// <summary>The connection of the member's latest frame, and its time in engine ticks.</summary>
+    /// <summary>The connection of the member's latest frame, and its time.</summary>
     public (long ConnectionId, Instant At)? LastFrame { get => _observations?.LastFrame; set => (_observations ??= new()).LastFrame = value; }
 
     /// <summary>The tags and metadata of the member.</summary>
@@ -51,7 +51,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>The current suspicion while the member is <see cref="MemberState.Suspect"/>, otherwise null.</summary>
     public Suspicion? Suspicion { get; set; }
 
-    /// <summary>The time of the last change of <see cref="State"/>, in engine ticks.</summary>
+    /// <summary>The time of the last change of <see cref="State"/>.</summary>
     public Instant StateSince { get; set; }
 
     /// <summary>The node that declared the member dead, if known.</summary>
@@ -81,7 +81,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>Whether the platform has taken it off its list. See <see cref="Verdicts"/>.</summary>
     public bool IsUnlisted { get => _observations?.IsUnlisted == true; set => (_observations ??= new()).IsUnlisted = value; }
 
-    /// <summary>When its host closed this node's lifeline, in engine ticks, unless it has been heard since. See <see cref="Verdicts"/>.</summary>
+    /// <summary>When its host closed this node's lifeline, unless it has been heard since. See <see cref="Verdicts"/>.</summary>
     public Instant? LifelineClosedAt { get => _observations?.LifelineClosedAt; set => (_observations ??= new()).LifelineClosedAt = value; }
 
     /// <summary>Whether that lifeline is known to have passed no proxy.</summary>
@@ -90,7 +90,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>Whether the <see cref="ProbeSchedule"/> holds the member.</summary>
     public bool Scheduled { get; set; }
 
-    /// <summary>If the member is dead, the time of the next attempt to contact it, in engine ticks.</summary>
+    /// <summary>If the member is dead, the time of the next attempt to contact it.</summary>
     public Instant NextContact { get; set; }
 
     /// <summary>
@@ -101,7 +101,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>The version of the metadata entries that the first statement about this generation reported. It is 0 if the member had none.</summary>
     public ulong AnnouncedMetadataVersion { get; set; }
 
-    /// <summary>The time at which the outstanding request for the member's metadata entries times out, in engine ticks.</summary>
+    /// <summary>The time at which the outstanding request for the member's metadata entries times out.</summary>
     public Instant MetadataRequestDeadline { get; set; }
 
     /// <summary>The snapshot for views, cached until the member changes.</summary>

@@ -14,7 +14,7 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
     /// <summary>Called when a dead or left member is alive again. That member and this node must then compare their views.</summary>
     public Action<Member>? Revived { get; set; }
 
-    /// <summary>The time when the next suspicion ends, in engine ticks.</summary>
+    /// <summary>The time when the next suspicion ends.</summary>
     public Instant NextDeadline => _suspects.NextDeadline;
 
     private MemberTable Table => context.Table;

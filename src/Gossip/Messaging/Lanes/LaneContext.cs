@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>The time, as passed to the calls into a <see cref="LaneEngine"/> that can write a message.</summary>
-/// <param name="Now">Monotonic ticks.</param>
+/// <param name="Now">The monotonic time.</param>
 /// <param name="UtcTicks">The wall time, which becomes the creation time of messages.</param>
 internal readonly record struct LaneTime(Instant Now, long UtcTicks);
 

@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 /// <summary>How a message arrived, and the state needed to answer it.</summary>
 /// <param name="Mode">The delivery mode.</param>
 /// <param name="Timeout">The time for which the sender waits for an answer, measured from <paramref name="Arrived"/>.</param>
-/// <param name="Arrived">The monotonic ticks at which the message arrived.</param>
+/// <param name="Arrived">The time at which the message arrived.</param>
 /// <param name="Answers">The return path for the acknowledgement or reply. Null for a best-effort message, which is not answered.</param>
 /// <param name="Cancellation">Fires when a request is cancelled or times out, or when the node stops. Null unless this is a request.</param>
 internal readonly record struct Arrival(MessageMode Mode, TimeSpan Timeout, Instant Arrived, AnswerPath? Answers, CancellationTokenSource? Cancellation = null)

@@ -313,7 +313,7 @@ internal sealed class MessageIntake(
 
 /// <summary>The origin of the messages in a packet, and the return path for their answers.</summary>
 /// <param name="Sender">The id and generation of the node that sent the packet.</param>
-/// <param name="Arrived">The monotonic ticks at which the packet arrived.</param>
+/// <param name="Arrived">The time at which the packet arrived.</param>
 /// <param name="Connection">The connection on which the packet arrived. Null for a datagram and for gossip.</param>
 /// <param name="Answers">The return path for answers. Null until a receiver of reliable messages or requests sets it.</param>
 /// <param name="IsSenderGone">Whether the cluster view shows that the sender has left, died or restarted.</param>

@@ -59,7 +59,7 @@ internal sealed class PumpTimer : IAsyncDisposable
         }
 
         _armedDeadline.Value = deadline;
-        _timer.Change(deadline == Instant.Never ? Timeout.InfiniteTimeSpan : GetPaddedDelay(deadline - now), Timeout.InfiniteTimeSpan);
+        _timer.Change(deadline == Instant.Never ? Timeout.InfiniteTimeSpan : GetPaddedDelay(Instant.Max(deadline, now) - now), Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Reports that the reader is busy. It checks the deadline before it waits again.</summary>

@@ -87,5 +87,5 @@ public sealed class MemberTableTests
     private static extern ref List<Member> Ring(ProbeSchedule schedule);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_lagging")]
-    private static extern ref Queue<(Member Member, NodeInstance Instance, ulong Version, long Due)> Waiting(MetadataExchange facts);
+    private static extern ref Queue<(Member Member, NodeInstance Instance, ulong Version, Instant Due)> Waiting(MetadataExchange facts);
 }

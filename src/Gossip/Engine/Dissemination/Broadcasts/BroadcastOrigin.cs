@@ -12,7 +12,7 @@ internal sealed class KeptBroadcast(BroadcastOrigin origin, ulong sequence, byte
     /// <summary>The encoded message, as it arrived.</summary>
     public byte[] Body { get; } = body;
 
-    /// <summary>The time at which the origin sent the broadcast, in ticks of this node's engine clock.</summary>
+    /// <summary>The time at which the origin sent the broadcast, by this node's clock.</summary>
     public Instant SentAt { get; } = sentAt;
 
     /// <summary>Whether the broadcast is too large for this node's datagrams.</summary>

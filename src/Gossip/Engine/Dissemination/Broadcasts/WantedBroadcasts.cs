@@ -32,10 +32,10 @@ internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool 
     /// <summary>Whether a request is outstanding.</summary>
     public bool IsInFlight { get; set; }
 
-    /// <summary>The time until which a request over a connection may outlast its timeout, in engine ticks. Zero for other requests.</summary>
+    /// <summary>The time until which a request over a connection may outlast its timeout. Zero for other requests.</summary>
     public Instant ExtendsUntil { get; set; }
 
-    /// <summary>The time of the next request, in engine ticks.</summary>
+    /// <summary>The time of the next request.</summary>
     public Instant Due { get; set; }
 }
 
@@ -49,7 +49,7 @@ internal sealed class WantedBroadcasts
     private int _largeInFlight;
     private bool _hasDeferredRequests;
 
-    /// <summary>The time of the next call to <see cref="TakeDue"/>, in engine ticks.</summary>
+    /// <summary>The time of the next call to <see cref="TakeDue"/>.</summary>
     public Instant NextDeadline { get; private set; } = Instant.Never;
 
     public int Count => _wanted.Count;

@@ -14,7 +14,7 @@ internal enum DatagramVerdict : byte
     PresumedBlocked,
 }
 
-/// <summary>The state that <see cref="DatagramPaths"/> keeps for one member. Times are in engine ticks.</summary>
+/// <summary>The state that <see cref="DatagramPaths"/> keeps for one member.</summary>
 internal struct DatagramPath()
 {
     /// <summary>The time of the member's latest acknowledgement that arrived as a datagram.</summary>

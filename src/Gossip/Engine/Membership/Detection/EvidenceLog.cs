@@ -25,7 +25,7 @@ internal sealed class EvidenceLog
         _entries.Where(entry => entry.Kind == EvidenceKind.Accused).Select(entry => entry.Witness).Distinct();
 
     /// <summary>One observation.</summary>
-    /// <param name="At">The time in engine ticks.</param>
+    /// <param name="At">When it was observed.</param>
     /// <param name="Witness">The node that made the observation.</param>
     /// <param name="Kind">The kind of observation.</param>
     internal readonly record struct Evidence(Instant At, NodeId Witness, EvidenceKind Kind);

@@ -4,7 +4,7 @@ namespace Gossip.Engine;
 
 /// <summary>The reasons to believe that a member's process runs, even if its machine refuses connections.</summary>
 /// <remarks>An answer expires, because the process can still end. A dead member keeps its signs, because a pause can have any length.</remarks>
-/// <param name="OutlivedRefusalAt">The time at which the member last answered both a refused probe and the next one, in engine ticks.</param>
+/// <param name="OutlivedRefusalAt">The time at which the member last answered both a refused probe and the next one.</param>
 /// <param name="DiedConnected">Whether the member had an open connection when it was declared dead. This node has then closed it.</param>
 internal readonly record struct SignsOfLife(Instant? OutlivedRefusalAt, bool DiedConnected)
 {

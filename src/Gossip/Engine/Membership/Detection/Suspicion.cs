@@ -30,7 +30,7 @@ internal sealed class Suspicion
     public int Confirmations => _accusers.Count - 1;
 
     /// <summary>
-    /// The time at which the suspicion expires, in engine ticks. It can only move earlier. It is cached, because it is read after every call into the
+    /// The time at which the suspicion expires. It can only move earlier. It is cached, because it is read after every call into the
     /// engine.
     /// </summary>
     public Instant Deadline { get; private set; }
@@ -54,7 +54,7 @@ internal sealed class Suspicion
     }
 
     /// <summary>
-    /// Gets the length of a suspicion in ticks: max − (max − min) · log(confirmations + 1) / log(needed + 1), and never less than min. If no member can
+    /// Gets the length of a suspicion: max − (max − min) · log(confirmations + 1) / log(needed + 1), and never less than min. If no member can
     /// confirm the suspicion, the length is min.
     /// </summary>
     public static TimeSpan Length(TimeSpan min, TimeSpan max, int confirmations, int needed)

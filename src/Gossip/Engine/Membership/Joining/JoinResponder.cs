@@ -11,7 +11,7 @@ namespace Gossip.Engine;
 internal sealed class JoinResponder(EngineContext context, JoinCompatibility compatibility, FailureDetector detector, JoinRequester requester)
 {
     /// <summary>
-    /// The accepted newcomers that have not presented themselves yet, each with the expiry time of its reservation in engine ticks. A reservation keeps two
+    /// The accepted newcomers that have not presented themselves yet, each with the expiry time of its reservation. A reservation keeps two
     /// newcomers from both being promised the last free slot in the member table. There are never more reservations than free slots.
     /// </summary>
     private readonly Dictionary<NodeId, Instant> _reservations = [];

@@ -31,7 +31,7 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
     /// </summary>
     public Instant NextDeadline => context.Table.PresentCount == context.Table.Count && former.Count == 0 ? Instant.Never : _next;
 
-    /// <summary>Gets the time in ticks until the next contact with a member that has been dead for <paramref name="age"/> ticks.</summary>
+    /// <summary>Gets the time until the next contact with a member that has been dead for <paramref name="age"/>.</summary>
     public static TimeSpan Interval(ProtocolTiming timing, TimeSpan age) =>
         TimeSpan.Clamp(UnclampedInterval(age), timing.ReconnectMin, timing.ReconnectMax);
 
