@@ -28,5 +28,6 @@ internal static class SlowLinks
     private static readonly TimeSpan LongestTransfer = TimeSpan.FromSeconds(3);
 
     /// <summary>Gets the time for which a transfer may hold up an answer, provided that its receiver answers heartbeats.</summary>
-    public static TimeSpan GetAllowance(long bytes) => TimeSpan.FromTicks(Math.Min(bytes * TimeSpan.TicksPerSecond / SlowestBytesPerSecond, LongestTransfer.Ticks));
+    public static TimeSpan GetAllowance(long bytes) =>
+        TimeSpan.FromTicks(Math.Min(bytes * TimeSpan.TicksPerSecond / SlowestBytesPerSecond, LongestTransfer.Ticks));
 }

@@ -64,7 +64,8 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
     /// <param name="others">The other acceptors that are present.</param>
     /// <param name="requests">Receives the requests.</param>
     /// <returns>True if enough acceptors are staying, false if too few are, and null if that is not known yet.</returns>
-    public bool? Update(Instant now, RegisterId register, int needed, IReadOnlyCollection<AcceptorId> others, List<(NodeId To, AcceptorRequest Request)> requests)
+    public bool? Update(
+        Instant now, RegisterId register, int needed, IReadOnlyCollection<AcceptorId> others, List<(NodeId To, AcceptorRequest Request)> requests)
     {
         if (register != _register)
         {

@@ -34,7 +34,7 @@ internal sealed class TimeMargin
     public static bool HasWaited(in Arrival arrival, Instant now) => arrival.Answers is not null && now - arrival.Arrived > StepOf(arrival);
 
     /// <summary>Gets the margin of a message. Late calls with one timeout must not take most of a much shorter or much longer one.</summary>
-    public TimeSpan For(in Arrival arrival) => _size is { } size ? TimeSpan.Min(size.Time, TimeSpan.FromTicks((long)Math.Round(arrival.Timeout.Ticks * size.Share))) : TimeSpan.Zero;
+    public TimeSpan For(in Arrival arrival) => _size is { } size ? TimeSpan.Min(size.Time, arrival.Timeout * size.Share) : TimeSpan.Zero;
 
     public bool Refuses(in Arrival arrival, Instant now)
     {

@@ -12,6 +12,6 @@ internal static class Durations
         public static TimeSpan Clamp(TimeSpan value, TimeSpan min, TimeSpan max) => new(Math.Clamp(value.Ticks, min.Ticks, max.Ticks));
     }
 
-    /// <summary>Divides as whole numbers do. The operator of <see cref="TimeSpan"/> rounds to the nearest tick, so its parts can add up to more than the whole.</summary>
+    /// <summary>Divides as whole numbers do. The operator rounds to the nearest tick, so its parts can add up to more than the whole.</summary>
     public static TimeSpan DividedBy(this TimeSpan duration, long parts) => new(duration.Ticks / parts);
 }

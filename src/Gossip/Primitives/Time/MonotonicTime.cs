@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip.Primitives;
 
-/// <summary>Reads a clock's monotonic time as an <see cref="Instant"/>. The raw timestamps of a <see cref="TimeProvider"/> have another unit on each platform.</summary>
+/// <summary>Reads the time as an <see cref="Instant"/>. The raw timestamps of a <see cref="TimeProvider"/> have another unit on each platform.</summary>
 internal static class MonotonicTime
 {
     private const long NanosecondsPerSecond = TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick;
