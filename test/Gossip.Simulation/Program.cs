@@ -46,7 +46,8 @@ if (command.List)
 {
     foreach (var (name, create) in Scenario.All)
     {
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{name,-16} {create().Description}{(create().OnDemand ? " (only when named: it is slow)" : "")}"));
+        Console.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"{name,-16} {create().Description}{(create().OnDemand ? " (only when named: it is slow)" : "")}"));
     }
 
     return 0;
@@ -96,7 +97,8 @@ static void Report(RunResult result, bool each)
     {
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{result.Scenario} seed {result.Seed}: {result.Hash:x16}, {result.Nodes} nodes, {result.Events} events, agreed after {result.Converged.TotalSeconds:F2} s of {result.Bound.TotalSeconds:F2} s"));
+            $"{result.Scenario} seed {result.Seed}: {result.Hash:x16}, {result.Nodes} nodes, {result.Events} events, "
+            + $"agreed after {result.Converged.TotalSeconds:F2} s of {result.Bound.TotalSeconds:F2} s"));
     }
 
     if (result.Violation is { } violation)

@@ -6,7 +6,8 @@ namespace Gossip.Tests;
 internal static class ChildTest
 {
     /// <summary>Runs it with an environment variable.</summary>
-    public static Task<(int ExitCode, string Output)> RunAsync(Type tests, string method, (string Name, string Value) variable) => RunAsync(Command(tests, method, variable));
+    public static Task<(int ExitCode, string Output)> RunAsync(Type tests, string method, (string Name, string Value) variable) =>
+        RunAsync(Command(tests, method, variable));
 
     /// <summary>Starts it with an environment variable.</summary>
     public static TestProcess Start(Type tests, string method, (string Name, string Value) variable, Action<string>? onLine = null) =>

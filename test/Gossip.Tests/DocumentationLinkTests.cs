@@ -10,7 +10,11 @@ public sealed partial class DocumentationLinkTests
     private static readonly string Root = RepositoryFile.Folder;
 
     public static TheoryData<string> Pages =>
-        [.. FilesIn("", "*.md", deep: false).Concat(FilesIn("docs", "*.md")).Concat(FilesIn("src", "*.md")).Concat(FilesIn("samples", "*.md")), "bench/README.md", "test/README.md"];
+        [
+            .. FilesIn("", "*.md", deep: false).Concat(FilesIn("docs", "*.md")).Concat(FilesIn("src", "*.md")).Concat(FilesIn("samples", "*.md")),
+            "bench/README.md",
+            "test/README.md",
+        ];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -53,7 +57,8 @@ public sealed partial class DocumentationLinkTests
     [Fact]
     public void Headings_that_messages_name_exist()
     {
-        var links = NamedHeading().Matches(QuotedMessageTests.Code).Select(static name => $"{name.Groups["page"]}#{Anchor(name.Groups["text"].Value)}").ToList();
+        var links =
+            NamedHeading().Matches(QuotedMessageTests.Code).Select(static name => $"{name.Groups["page"]}#{Anchor(name.Groups["text"].Value)}").ToList();
 
         Assert.NotEmpty(links);
         Assert.All(links, static link => Assert.True(Exists(link), link));
@@ -67,7 +72,8 @@ public sealed partial class DocumentationLinkTests
     private static bool Exists(string link)
     {
         var (path, heading) = link.Split('#') is [var file, var anchor] ? (file, anchor) : (link, "");
-        return Path.Exists(Path.Combine(Root, path)) && (heading.Length == 0 || Heading().Matches(RepositoryFile.Read(path)).Any(line => Anchor(line.Groups["text"].Value) == heading));
+        return Path.Exists(Path.Combine(Root, path))
+            && (heading.Length == 0 || Heading().Matches(RepositoryFile.Read(path)).Any(line => Anchor(line.Groups["text"].Value) == heading));
     }
 
     /// <summary>The name that web pages give a heading: small letters, without punctuation, hyphens for blanks.</summary>

@@ -15,7 +15,9 @@ public sealed partial class QuotedMessageTests
         Joint().Replace(string.Concat(DocumentationLinkTests.FilesIn("src", "*.cs").Select(static path => RepositoryFile.Read(path))), "");
 
     private static IEnumerable<string> Pages =>
-        Folders.SelectMany(static folder => DocumentationLinkTests.FilesIn(folder, "*.md")).Append("README.md").Select(static page => RepositoryFile.Read(page));
+        Folders.SelectMany(static folder => DocumentationLinkTests.FilesIn(folder, "*.md"))
+            .Append("README.md")
+            .Select(static page => RepositoryFile.Read(page));
 
     [Fact]
     public void Messages_that_the_manual_quotes_are_in_the_code()

@@ -22,7 +22,10 @@ internal static class BoundsTable
             {
                 var ratio = slowest.Bound / slowest.Converged;
                 var isLoose = ratio > Loosest && campaign.Unsettled >= campaign.Seeds * LeastUnsettled;
-                Line(output, $"{campaign.Name,-16} {campaign.Seeds,7} {slowest.Converged.TotalSeconds,9:F1} {slowest.Bound.TotalSeconds,9:F1} {ratio,12:F2} {campaign.Unsettled,9} {campaign.Repaired,9} {campaign.LongestRepair.TotalSeconds,9:F1}{(isLoose ? "  loose" : "")}");
+                output.WriteLine(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{campaign.Name,-16} {campaign.Seeds,7} {slowest.Converged.TotalSeconds,9:F1} {slowest.Bound.TotalSeconds,9:F1} {ratio,12:F2} "
+                    + $"{campaign.Unsettled,9} {campaign.Repaired,9} {campaign.LongestRepair.TotalSeconds,9:F1}{(isLoose ? "  loose" : "")}"));
             }
         }
     }

@@ -100,7 +100,9 @@ internal sealed class Campaign(string scenario)
             var share = scenario.RepairShare;
             if (Repaired > (Seeds * share) + (ChanceDeviations * Math.Sqrt(Seeds * share * (1 - share))))
             {
-                throw new ViolationException(ViewAgreement.Rule, $"rumours missed a node in {Repaired} of {Seeds} runs, so that only a view exchange repaired its view");
+                throw new ViolationException(
+                    ViewAgreement.Rule,
+                    $"rumours missed a node in {Repaired} of {Seeds} runs, so that only a view exchange repaired its view");
             }
         }
         catch (ViolationException e)

@@ -79,7 +79,9 @@ internal sealed class ScaleMeasurement
         var busy = Environment.CpuUsage.TotalTime - begun;
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{nodes,5}  {join.TotalSeconds,6:F2}  {joinBytes / 1000.0,7:F0}  {idle,13:F0}  {Text(killed, 1),16}  {Text(lost, 1),11}  {Text(broadcasts, 1000),12}  {Trace.Seconds(_world.Now),9:F0}  {busy.TotalSeconds,11:F1}  {joinTime.TotalSeconds,12:F1}  {_world.Events / busy.TotalSeconds,8:F0}");
+            $"{nodes,5}  {join.TotalSeconds,6:F2}  {joinBytes / 1000.0,7:F0}  {idle,13:F0}  {Text(killed, 1),16}  {Text(lost, 1),11}  "
+            + $"{Text(broadcasts, 1000),12}  {Trace.Seconds(_world.Now),9:F0}  {busy.TotalSeconds,11:F1}  {joinTime.TotalSeconds,12:F1}  "
+            + $"{_world.Events / busy.TotalSeconds,8:F0}");
     }
 
     private TimeSpan Await(TimeSpan bound) => ViewAgreement.Await(_world, bound + _bounds.Repair, step: Step);

@@ -30,7 +30,9 @@ internal sealed class Boundedness(SimWorld world) : Check(world)
             throw Violation(observer, $"has {engine.UserRumours.Count} broadcasts of {engine.UserRumours.Bytes} bytes in its queue");
         }
 
-        if (engine.Broadcasts.Count > BroadcastLimits.MaxKept || engine.Broadcasts.Bytes > options.MaxBroadcastBytes || engine.BroadcastsWanted > BroadcastLimits.MaxWanted)
+        if (engine.Broadcasts.Count > BroadcastLimits.MaxKept
+            || engine.Broadcasts.Bytes > options.MaxBroadcastBytes
+            || engine.BroadcastsWanted > BroadcastLimits.MaxWanted)
         {
             throw Violation(observer, $"keeps {engine.Broadcasts.Count} broadcasts of {engine.Broadcasts.Bytes} bytes and wants {engine.BroadcastsWanted}");
         }

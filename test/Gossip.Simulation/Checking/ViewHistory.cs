@@ -98,7 +98,9 @@ internal sealed class ViewHistory(SimWorld world) : Check(world)
 
             if (happened.Before != entry.Told)
             {
-                throw Violation(observer, $"tells that node {entry.Subject!.Index} went from {happened.Before} to {happened.After}, but told {entry.Told} before");
+                throw Violation(
+                    observer,
+                    $"tells that node {entry.Subject!.Index} went from {happened.Before} to {happened.After}, but told {entry.Told} before");
             }
 
             Count(entry.Subject!, happened);

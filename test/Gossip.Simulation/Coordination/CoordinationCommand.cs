@@ -19,7 +19,8 @@ internal static class CoordinationCommand
         {
             var history = StoreRun.Play(CoordinationRun.Draw((ulong)seed), out var violation, createBug?.Invoke());
             var trace = new TraceHash();
-            trace.Add(Encoding.UTF8.GetBytes(string.Join('\n', history.Select(static call => (call.Begun, call.Ended, call.Result?.Version, call.Seen?.Version)))));
+            trace.Add(
+                Encoding.UTF8.GetBytes(string.Join('\n', history.Select(static call => (call.Begun, call.Ended, call.Result?.Version, call.Seen?.Version)))));
             Interlocked.Add(ref hash, trace.Value);
             if (violation is not null)
             {
@@ -47,7 +48,8 @@ internal static class CoordinationCommand
         var hash = runs.Aggregate(0UL, static (sum, run) => sum + run.Hash);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{runs.Count} seeds, {violations} violations, {runs.Sum(run => run.Grants)} grants, {runs.Sum(run => run.Losses)} losses, {runs.Sum(run => run.Events)} events, hash {hash:x16}"));
+            $"{runs.Count} seeds, {violations} violations, {runs.Sum(run => run.Grants)} grants, {runs.Sum(run => run.Losses)} losses, "
+            + $"{runs.Sum(run => run.Events)} events, hash {hash:x16}"));
         return violations > 0 ? 1 : 0;
     }
 }

@@ -12,7 +12,9 @@ internal sealed partial class CoordinationNode
     private readonly Dictionary<int, (AgreementPeer Peer, long At)> _heard = [];
     private readonly NoticeCopy _notice = new();
 
-    /// <summary>Gets the other members as gossip reports them: the present state of a node that can be reached, and the last known state of any other.</summary>
+    /// <summary>
+    /// Gets the other members as gossip reports them: the present state of a node that can be reached, and the last known state of any other.
+    /// </summary>
     private IEnumerable<AgreementPeer> Peers()
     {
         foreach (var other in world.Nodes.Where(other => other != this && other.Life > 0))
@@ -42,8 +44,23 @@ internal sealed partial class CoordinationNode
         IsDurable = world.Setup.IsDurable,
         OpenCount = Life,
         RandomSeed = world.Random.NextUInt64(),
-        BootstrapTiming = new BootstrapTiming { MissingNodesTimeout = TimeSpan.FromSeconds(1), NoticeTimeout = TimeSpan.FromSeconds(0.5), VolatileStartDelay = TimeSpan.Zero },
-        VoterTiming = new VoterTiming { Period = TimeSpan.FromMilliseconds(500), DurableTimeout = TimeSpan.FromSeconds(20), VolatileTimeout = TimeSpan.FromSeconds(5) },
-        SuccessionTiming = new SuccessionTiming { LossDelay = TimeSpan.FromSeconds(1), MissingDelay = TimeSpan.FromSeconds(3), RecoveryDelay = TimeSpan.FromSeconds(8) },
+        BootstrapTiming = new BootstrapTiming
+        {
+            MissingNodesTimeout = TimeSpan.FromSeconds(1),
+            NoticeTimeout = TimeSpan.FromSeconds(0.5),
+            VolatileStartDelay = TimeSpan.Zero,
+        },
+        VoterTiming = new VoterTiming
+        {
+            Period = TimeSpan.FromMilliseconds(500),
+            DurableTimeout = TimeSpan.FromSeconds(20),
+            VolatileTimeout = TimeSpan.FromSeconds(5),
+        },
+        SuccessionTiming = new SuccessionTiming
+        {
+            LossDelay = TimeSpan.FromSeconds(1),
+            MissingDelay = TimeSpan.FromSeconds(3),
+            RecoveryDelay = TimeSpan.FromSeconds(8),
+        },
     };
 }

@@ -184,7 +184,8 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     }
 
     /// <summary>Submits an operation of a user.</summary>
-    public void Write(CoordinationChange change, TimeSpan timeout, Action<CoordinationResult?> then) => Change(change, timeout, result => then(ResultOf(result)));
+    public void Write(CoordinationChange change, TimeSpan timeout, Action<CoordinationResult?> then) =>
+        Change(change, timeout, result => then(ResultOf(result)));
 
     public void Change(CoordinationChange change, TimeSpan timeout, Action<ClientResult> then) =>
         Begin((engine, now, ticket) => engine.Change(now, ticket, OperationFormat.Encode(change), now + timeout), then);
@@ -279,7 +280,12 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(Clock.Now.Time, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), world.Bug.Deadline(change, Clock.Now.Time, deadline), change.IsUrgent);
+            Engine.Change(
+                Clock.Now.Time,
+                ticket,
+                OperationFormat.Encode(change.WithFloor(GetFloor())),
+                world.Bug.Deadline(change, Clock.Now.Time, deadline),
+                change.IsUrgent);
         }
 
         foreach (var item in news)

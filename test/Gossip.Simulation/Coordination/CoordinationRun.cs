@@ -115,7 +115,9 @@ internal static class CoordinationRun
         if (!world.Run(bound, () => users.All(user => user.Key.Granted > user.Value)))
         {
             throw new ViolationException(Progress, $"{users.Count(user => user.Key.Granted == user.Value)} of {users.Count} users got no lock: "
-                + string.Join("; ", world.Nodes.Select(node => $"{node.Index}: {node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now.Time)} leads {node.Engine.IsLeading}, {node.Engine.WaitingCount} calls wait, {node.Agent.ClaimCount} claims")));
+                + string.Join("; ", world.Nodes.Select(node =>
+                    $"{node.Index}: {node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now.Time)} leads {node.Engine.IsLeading}, "
+                    + $"{node.Engine.WaitingCount} calls wait, {node.Agent.ClaimCount} claims")));
         }
     }
 }

@@ -10,7 +10,9 @@ internal sealed record CoordinationSetup
     /// <summary>Whether a majority of the voters loses its stores at the end, while other nodes hold locks.</summary>
     public bool LosesMajority { get; init; }
 
-    /// <summary>Whether all nodes restart without their stores at the very end. Tokens then rise only if no clock was set back, so use no other faults.</summary>
+    /// <summary>
+    /// Whether all nodes restart without their stores at the very end. Tokens then rise only if no clock was set back, so use no other faults.
+    /// </summary>
     public bool LosesAllData { get; init; }
 
     public double Loss { get; init; }

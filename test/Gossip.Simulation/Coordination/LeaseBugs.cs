@@ -15,8 +15,10 @@ internal sealed class RenewalWithoutRound : CoordinationBug
 /// <summary>A holder counts its lease from the moment at which the renewal was answered.</summary>
 internal sealed class CountFromAnswer : CoordinationBug
 {
-    private static readonly FieldInfo Lease = typeof(LockAgent).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LockAgent), "_lease");
-    private static readonly FieldInfo Term = typeof(LeaseKeeper).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic) ?? throw new MissingFieldException(nameof(LeaseKeeper), "_validity");
+    private static readonly FieldInfo Lease = typeof(LockAgent).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic)
+        ?? throw new MissingFieldException(nameof(LockAgent), "_lease");
+    private static readonly FieldInfo Term = typeof(LeaseKeeper).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic)
+        ?? throw new MissingFieldException(nameof(LeaseKeeper), "_validity");
 
     public override void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result)
     {
@@ -131,7 +133,9 @@ internal sealed class SingleRelease : CoordinationBug
     public override Instant Deadline(CoordinationChange change, Instant now, Instant deadline) => change is ReleaseLock ? now + Patience : deadline;
 
     public override void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(
-        now, ticket, change is ReleaseLock ? result ?? new CoordinationResult(CoordinationOutcome.Done, 0) : result is null ? null : result with { HeldLocks = [] });
+        now,
+        ticket,
+        change is ReleaseLock ? result ?? new CoordinationResult(CoordinationOutcome.Done, 0) : result is null ? null : result with { HeldLocks = [] });
 }
 
 /// <summary>Passes everything on.</summary>

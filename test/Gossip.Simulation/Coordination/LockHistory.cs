@@ -24,7 +24,10 @@ internal sealed class LockHistory
         var others = _held.FindAll(held => held.Name == name);
         if (others.Exists(held => held.Terms.IsShared != terms.IsShared) || (!terms.IsShared && others.Count >= terms.Permits))
         {
-            throw new ViolationException(Exclusion, $"node {node.Index} was granted {name} with token {token}, and {string.Join(", ", others.Select(held => $"node {held.Node.Index} holds it with {held.Token}"))}");
+            throw new ViolationException(
+                Exclusion,
+                $"node {node.Index} was granted {name} with token {token}, "
+                + $"and {string.Join(", ", others.Select(held => $"node {held.Node.Index} holds it with {held.Token}"))}");
         }
 
         if (terms == LockTerms.Exclusive && _tokens.TryGetValue(name, out var last) && token <= last)

@@ -64,7 +64,9 @@ internal sealed class LockUser(CoordinationWorld world, CoordinationNode node)
         if (_terms == LockTerms.Exclusive)
         {
             node.After(time * world.Random.NextDouble(), () => node.Write(
-                new WriteStore([new StoreCondition(StoreConditionKind.Held, name, token)], [new SetEntry($"last/{name}", PayloadKind.Bytes, BitConverter.GetBytes(token))]),
+                new WriteStore(
+                    [new StoreCondition(StoreConditionKind.Held, name, token)],
+                    [new SetEntry($"last/{name}", PayloadKind.Bytes, BitConverter.GetBytes(token))]),
                 TimeSpan.FromSeconds(5),
                 result =>
                 {

@@ -2,7 +2,9 @@ using Gossip.Primitives;
 
 namespace Gossip.Simulation.Coordination;
 
-/// <summary>The clocks of one node. They run at a rate of their own; the steady one stands still while the machine sleeps, and the wall clock can be set.</summary>
+/// <summary>
+/// The clocks of one node. They run at a rate of their own; the steady one stands still while the machine sleeps, and the wall clock can be set.
+/// </summary>
 internal sealed class NodeClock(CoordinationWorld world, double rate)
 {
     private static readonly long Epoch = TimeSpan.FromDays(365).Ticks;

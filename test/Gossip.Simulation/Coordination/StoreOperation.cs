@@ -33,5 +33,8 @@ internal sealed class StoreOperation(long begun, WriteStore? write, ReadQuestion
         return Result is null || (result.Outcome, result.Version, result.Number) == (Result.Outcome, Result.Version, Result.Number) ? after : null;
     }
 
-    public override string ToString() => $"{Trace.Seconds(Begun):F3}..{(Result is null && Seen is null ? double.PositiveInfinity : Trace.Seconds(Ended)):F3} {(write is null ? $"read {question.Kind} {question.Key}" : $"if [{string.Join(", ", write.Conditions)}] then [{string.Join(", ", write.Edits)}]")} -> {Result?.Outcome} {Result?.Version ?? Seen?.Version}";
+    public override string ToString() =>
+        $"{Trace.Seconds(Begun):F3}..{(Result is null && Seen is null ? double.PositiveInfinity : Trace.Seconds(Ended)):F3} "
+        + $"{(write is null ? $"read {question.Kind} {question.Key}" : $"if [{string.Join(", ", write.Conditions)}] then [{string.Join(", ", write.Edits)}]")} "
+        + $"-> {Result?.Outcome} {Result?.Version ?? Seen?.Version}";
 }

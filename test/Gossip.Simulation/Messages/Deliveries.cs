@@ -69,7 +69,8 @@ internal sealed class Deliveries(Func<TimeSpan> now)
         _latest[(from, at)] = message;
     }
 
-    public void OnEnded(long message, NodeInstance at, bool thrown, string? part = null) => _progress[(message, at, part)] = thrown ? Progress.Thrown : Progress.Ended;
+    public void OnEnded(long message, NodeInstance at, bool thrown, string? part = null) =>
+        _progress[(message, at, part)] = thrown ? Progress.Thrown : Progress.Ended;
 
     /// <summary>Records the outcome of a message at one target that the sender got.</summary>
     public void OnOutcome(long message, NodeInstance at, SendOutcome outcome, string? error, string? part = null)

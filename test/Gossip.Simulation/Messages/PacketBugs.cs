@@ -107,7 +107,9 @@ internal sealed class HastyReceipts : LaneBug
                 continue;
             }
 
-            if (Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, call++, lane.Created, out var envelope) && reader.Field == (int)MessageKind.Envelope && envelope.Mode == MessageMode.Reliable)
+            if (Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, call++, lane.Created, out var envelope)
+                && reader.Field == (int)MessageKind.Envelope
+                && envelope.Mode == MessageMode.Reliable)
             {
                 if (!_arrived.TryGetValue((sender, lane.Target), out var calls))
                 {
@@ -127,7 +129,9 @@ internal sealed class HastyReceipts : LaneBug
         foreach (var number in hasty)
         {
             var receipt = new byte[AnswerFields.SizeBound(default)];
-            receipts.Write(receipt.AsSpan(0, DataPacket.AppendAnswer(receipt, MessageKind.Receipt, new DeliveryAddress(default, number), new Answer(SendOutcome.Handled))));
+            receipts.Write(receipt.AsSpan(
+                0,
+                DataPacket.AppendAnswer(receipt, MessageKind.Receipt, new DeliveryAddress(default, number), new Answer(SendOutcome.Handled))));
         }
 
         return receipts.ToArray();

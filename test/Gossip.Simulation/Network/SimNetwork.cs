@@ -80,7 +80,9 @@ internal sealed class SimNetwork(SimWorld world)
     {
         if (packet.Length > world.Setup.MaxDatagramSize)
         {
-            throw new ViolationException("datagram-size", $"node {from.Index} sends {packet.Length} bytes in one datagram, more than {world.Setup.MaxDatagramSize}");
+            throw new ViolationException(
+                "datagram-size",
+                $"node {from.Index} sends {packet.Length} bytes in one datagram, more than {world.Setup.MaxDatagramSize}");
         }
 
         var to = NodeAt(endpoint);

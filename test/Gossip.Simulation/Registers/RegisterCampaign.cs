@@ -59,14 +59,22 @@ internal sealed class RegisterCampaign
         var first = ulong.Parse(arguments[0], CultureInfo.InvariantCulture);
         var seeds = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         var begun = Stopwatch.GetTimestamp();
-        var campaign = Play(first, seeds, arguments.Length > 2 ? int.Parse(arguments[2], CultureInfo.InvariantCulture) : Environment.ProcessorCount, arguments.Length > 3 ? arguments[3] : null, isLarge);
+        var campaign = Play(
+            first,
+            seeds,
+            arguments.Length > 2 ? int.Parse(arguments[2], CultureInfo.InvariantCulture) : Environment.ProcessorCount,
+            arguments.Length > 3 ? arguments[3] : null,
+            isLarge);
         foreach (var result in campaign.Violations.OrderBy(result => result.Seed))
         {
             Console.WriteLine($"VIOLATION register seed {result.Seed}: {result.Violation!.Message}");
         }
 
         var time = Stopwatch.GetElapsedTime(begun);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{campaign.Seeds} seeds, {campaign.Vacuous} of them with too little to count, {campaign.Violations.Count} violations, {campaign.Events} events in {time.TotalSeconds:F1} s: {campaign.Counts}"));
+        Console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{campaign.Seeds} seeds, {campaign.Vacuous} of them with too little to count, {campaign.Violations.Count} violations, "
+            + $"{campaign.Events} events in {time.TotalSeconds:F1} s: {campaign.Counts}"));
         Console.WriteLine($"hash {campaign.Hash:x16}");
         return campaign.Violations.Count > 0 ? 1 : 0;
     }

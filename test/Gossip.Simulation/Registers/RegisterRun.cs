@@ -29,7 +29,8 @@ internal static class RegisterRun
     /// The longest time until progress after the faults. It covers the timeouts for a silent coordinator and a failed reconfiguration, the pauses and
     /// repeated requests of each phase in two epochs, and the attempts of clients to find the coordinator.
     /// </summary>
-    private static readonly TimeSpan Bound = Timing.LeaderTimeout + Timing.StageTimeout + (6 * Timing.ResendInterval) + (2 * Timing.BackoffMax) + (ClientTurns * TimeSpan.FromSeconds(2));
+    private static readonly TimeSpan Bound =
+        Timing.LeaderTimeout + Timing.StageTimeout + (6 * Timing.ResendInterval) + (2 * Timing.BackoffMax) + (ClientTurns * TimeSpan.FromSeconds(2));
 
     public static RegisterResult Play(RegisterSetup setup, RegisterBug? bug = null)
     {
@@ -70,7 +71,9 @@ internal static class RegisterRun
     private static RegisterSetup Widen(RegisterSetup plain, SeededRandom random)
     {
         var opening = Openings[random.Next(Openings.Length)];
-        var founders = opening is Opening.Together or Opening.Scattered ? plain.Founders : SeveralFounders; // with fewer, none can be missing or have another list
+
+        // With fewer, none can be missing or have another list.
+        var founders = opening is Opening.Together or Opening.Scattered ? plain.Founders : SeveralFounders;
         return plain with
         {
             HasConcertedFaults = true,
@@ -106,7 +109,13 @@ internal static class RegisterRun
             Seed = seed,
             Nodes = random.Next(4) == 0 ? VoterPolicy.LargeCluster + random.Next(2) : 3 + random.Next(5), // sometimes enough nodes for five voters
             Founders = founders,
-            Founding = new BootstrapTiming { Stagger = random.Next(3) == 0 ? new BootstrapTiming().Stagger : TimeSpan.Zero, MissingNodesTimeout = TimeSpan.FromSeconds(1), NoticeTimeout = TimeSpan.FromSeconds(0.5), VolatileStartDelay = TimeSpan.Zero },
+            Founding = new BootstrapTiming
+            {
+                Stagger = random.Next(3) == 0 ? new BootstrapTiming().Stagger : TimeSpan.Zero,
+                MissingNodesTimeout = TimeSpan.FromSeconds(1),
+                NoticeTimeout = TimeSpan.FromSeconds(0.5),
+                VolatileStartDelay = TimeSpan.Zero,
+            },
             DurableEvery = random.Next(3),
             Loss = random.Next(3) == 0 ? 0 : random.NextDouble() * 0.15,
             Duplication = random.Next(3) == 0 ? 0 : random.NextDouble() * 0.1,
@@ -159,7 +168,10 @@ internal static class RegisterRun
         var before = world.Nodes.ToDictionary(node => node, node => node.Client.Answered);
         if (!world.Run(Bound, () => world.Nodes.TrueForAll(node => node.Client.Answered >= before[node] + ClientTurns)))
         {
-            throw new ViolationException(Progress, $"nodes {string.Join(' ', world.Nodes.Where(node => node.Client.Answered < before[node] + ClientTurns).Select(node => node.Index))} got no answers: {Describe(world)}");
+            throw new ViolationException(
+                Progress,
+                $"nodes {string.Join(' ', world.Nodes.Where(node => node.Client.Answered < before[node] + ClientTurns).Select(node => node.Index))} got no "
+                + $"answers: {Describe(world)}");
         }
 
         if (!world.Run(Bound, () => world.Chosen.Latest is { } latest && latest.Acceptors.All(seat => IsFilled(world, latest, seat))))
@@ -172,5 +184,7 @@ internal static class RegisterRun
         world.Find(seat) is { IsUp: true } node && node.Acceptor.Self == seat && node.Acceptor.Register.Epoch == configuration.Epoch;
 
     private static string Describe(RegisterWorld world) => string.Join("; ", world.Nodes.Select(node =>
-        $"{node.Index}: acceptor {node.Acceptor.Self} in {node.Acceptor.Register.Epoch} promised {node.Acceptor.PromisedBallot}, proposer in {node.Proposer.Register.Epoch} leads {node.Proposer.IsLeading} waiting {node.Proposer.WaitingCount}")) + $"; latest {world.Chosen.Latest}; {world.Counts}";
+        $"{node.Index}: acceptor {node.Acceptor.Self} in {node.Acceptor.Register.Epoch} promised {node.Acceptor.PromisedBallot}, "
+        + $"proposer in {node.Proposer.Register.Epoch} leads {node.Proposer.IsLeading} waiting {node.Proposer.WaitingCount}"))
+            + $"; latest {world.Chosen.Latest}; {world.Counts}";
 }

@@ -52,7 +52,8 @@ internal sealed class BroadcastRepairScenario(string name, int minNodes, int max
 
     public override bool OnDemand => minNodes == maxNodes;
 
-    public override IReadOnlyList<Fault> EachRun => [Fault.Dropped, Fault.BroadcastExpected, Fault.BroadcastReceived, Fault.BroadcastRepaired, Fault.LateJoin, Fault.ShortPartition, Fault.Cut];
+    public override IReadOnlyList<Fault> EachRun =>
+        [Fault.Dropped, Fault.BroadcastExpected, Fault.BroadcastReceived, Fault.BroadcastRepaired, Fault.LateJoin, Fault.ShortPartition, Fault.Cut];
 
     public override IReadOnlyList<Fault> SomeRun => [Fault.Duplicated, Fault.Reordered, Fault.Crash, Fault.Restart, Fault.BroadcastFetched];
 
@@ -164,7 +165,8 @@ internal sealed class BroadcastRepairScenario(string name, int minNodes, int max
     {
         foreach (var node in world.Nodes)
         {
-            if (node.IsUp && !node.IsAlone && node.Self.State == MemberState.Alive && _joined.TryAdd((node.Index, node.Boot), world.Now) && world.Now - node.StartedAt < Phase.Ticks && _sent > 0)
+            if (node.IsUp && !node.IsAlone && node.Self.State == MemberState.Alive
+                && _joined.TryAdd((node.Index, node.Boot), world.Now) && world.Now - node.StartedAt < Phase.Ticks && _sent > 0)
             {
                 world.Counts.Count(Fault.LateJoin);
             }
@@ -228,7 +230,10 @@ internal sealed class BroadcastRepairScenario(string name, int minNodes, int max
             world.Counts.Count(Fault.BroadcastExpected);
             if (!_heard.HasHeard(node, number))
             {
-                throw new ViolationException(Coverage, $"node {node.Index}, there since {Trace.Seconds(joined):F3} s, has not heard broadcast {number}, which node {sender.Index} sent at {Trace.Seconds(sentAt):F3} s");
+                throw new ViolationException(
+                    Coverage,
+                    $"node {node.Index}, there since {Trace.Seconds(joined):F3} s, has not heard broadcast {number}, "
+                    + $"which node {sender.Index} sent at {Trace.Seconds(sentAt):F3} s");
             }
         }
     }

@@ -85,7 +85,9 @@ internal sealed class ConvergenceBounds(SimWorld world)
         {
             var conditions = world.Setup.Conditions;
             var hops = 1 + Math.Ceiling(Math.Log(Nodes) / Math.Log(_timing.GossipFanout + 1));
-            return ((conditions.Latency + conditions.LatencySpread) * hops) + (conditions.Jitter * JitterTailOfSpread) + (_timing.GossipInterval * RegularRounds);
+            return ((conditions.Latency + conditions.LatencySpread) * hops)
+                + (conditions.Jitter * JitterTailOfSpread)
+                + (_timing.GossipInterval * RegularRounds);
         }
     }
 

@@ -28,7 +28,8 @@ internal static class DetectionTime
     }
 
     /// <summary>The duration of a suspicion that has the given number of confirmations.</summary>
-    private static TimeSpan SuspicionDuration(this ProtocolTiming timing, int confirmations, int members) => Suspicion.Length(timing.SuspicionMin(members), timing.SuspicionMax(members), confirmations, timing.ConfirmationsNeeded(members));
+    private static TimeSpan SuspicionDuration(this ProtocolTiming timing, int confirmations, int members) =>
+        Suspicion.Length(timing.SuspicionMin(members), timing.SuspicionMax(members), confirmations, timing.ConfirmationsNeeded(members));
 
     /// <summary>The number of probe intervals within which <paramref name="accusers"/> members probe a given member, except in one case in 10^5.</summary>
     /// <remarks>

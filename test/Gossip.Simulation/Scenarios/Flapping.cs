@@ -20,7 +20,11 @@ internal sealed class Flapping : Scenario
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Flap];
 
-    public override IReadOnlyList<Fault> SomeRun => [Fault.Suspicion, Fault.Crash, Fault.Restart, Fault.Pause, Fault.Cut, Fault.Death, Fault.FalseDeath, Fault.Refutation, Fault.Revival, Fault.GenerationOutdated];
+    public override IReadOnlyList<Fault> SomeRun =>
+    [
+        Fault.Suspicion, Fault.Crash, Fault.Restart, Fault.Pause, Fault.Cut, Fault.Death, Fault.FalseDeath,
+        Fault.Refutation, Fault.Revival, Fault.GenerationOutdated,
+    ];
 
     public override SimSetup Draw(ulong seed, SeededRandom random) => ClusterDraw.Draw(seed, random, MinNodes, MaxNodes);
 

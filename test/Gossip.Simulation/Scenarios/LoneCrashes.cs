@@ -18,7 +18,8 @@ internal sealed class LoneCrashes : Scenario
 
     public override string Name => "lone-crashes";
 
-    public override string Description => "hosts lose power one at a time; several accusers shorten the detection, and the health scores of the survivors stay good";
+    public override string Description =>
+        "hosts lose power one at a time; several accusers shorten the detection, and the health scores of the survivors stay good";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.Crash, Fault.Suspicion, Fault.Death];
 
@@ -46,7 +47,8 @@ internal sealed class LoneCrashes : Scenario
         var bound = new ConvergenceBounds(world).MeanDetection;
         if (mean > bound)
         {
-            throw new ViolationException(SwiftDetection, $"crashes were detected after {mean.TotalSeconds:F1} s on average; the limit is {bound.TotalSeconds:F1} s");
+            throw new ViolationException(
+                SwiftDetection, $"crashes were detected after {mean.TotalSeconds:F1} s on average; the limit is {bound.TotalSeconds:F1} s");
         }
     }
 

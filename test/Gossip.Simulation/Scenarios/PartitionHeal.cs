@@ -17,7 +17,8 @@ internal sealed class PartitionHeal : Scenario
 
     public override string Description => "random halves declare each other dead, change facts, and merge again";
 
-    public override IReadOnlyList<Fault> EachRun => [Fault.Cut, Fault.Suspicion, Fault.Death, Fault.FalseDeath, Fault.Refutation, Fault.Revival, Fault.FactChange, Fault.SyncDifference];
+    public override IReadOnlyList<Fault> EachRun =>
+        [Fault.Cut, Fault.Suspicion, Fault.Death, Fault.FalseDeath, Fault.Refutation, Fault.Revival, Fault.FactChange, Fault.SyncDifference];
 
     public override SimSetup Draw(ulong seed, SeededRandom random) => ClusterDraw.Draw(seed, random, MinNodes, MaxNodes);
 

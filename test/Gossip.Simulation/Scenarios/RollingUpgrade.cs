@@ -43,7 +43,9 @@ internal sealed class RollingUpgrade : Scenario
         {
             if (IsLost(world.Nodes[to], packet))
             {
-                _unread ??= $"node {from} sent a packet of version {packet[PacketHeader.VersionOffset]} at tick {world.Now} to node {to}, which reads {world.Nodes[to].Versions}";
+                _unread ??=
+                    $"node {from} sent a packet of version {packet[PacketHeader.VersionOffset]} at tick {world.Now} to node {to}, "
+                    + $"which reads {world.Nodes[to].Versions}";
             }
 
             return packet;

@@ -118,7 +118,9 @@ internal sealed class SickSender : Scenario
         DemandDoubt(world, patient, sick, doubt);
         if (world.Counts[Fault.HealthyDeath] != before)
         {
-            throw new ViolationException("patience", $"node {sick.Index} declared members dead within {patience.TotalSeconds:F1} s, the time that a single accuser has to wait");
+            throw new ViolationException(
+                "patience",
+                $"node {sick.Index} declared members dead within {patience.TotalSeconds:F1} s, the time that a single accuser has to wait");
         }
 
         world.RunFor(duration - patient);
@@ -133,7 +135,9 @@ internal sealed class SickSender : Scenario
         var accused = sick.Engine!.Table.All.Count(member => member.State is MemberState.Suspect or MemberState.Dead);
         if (accused > bound)
         {
-            throw new ViolationException(RashAccusations, $"node {sick.Index}, which gets no answers, accuses {accused} members in {duration.TotalSeconds:F1} s; the limit is {bound}");
+            throw new ViolationException(
+                RashAccusations,
+                $"node {sick.Index}, which gets no answers, accuses {accused} members in {duration.TotalSeconds:F1} s; the limit is {bound}");
         }
     }
 

@@ -18,7 +18,8 @@ internal sealed class TableFull : Scenario
 
     public override string Name => "table-full";
 
-    public override string Description => "more nodes join than the limit allows; they are refused with the reason, and one gets the place of a member that dies";
+    public override string Description =>
+        "more nodes join than the limit allows; they are refused with the reason, and one gets the place of a member that dies";
 
     public override IReadOnlyList<Fault> EachRun => [Fault.TurnedAway, Fault.Crash, Fault.Death, Fault.FactChange];
 

@@ -24,11 +24,15 @@ internal static class PacketText
             switch ((MessageKind)reader.Field)
             {
                 case MessageKind.Member when MemberStatement.TryRead(reader.Bytes, out var statement):
-                    text.Append(CultureInfo.InvariantCulture, $" {Name(world, statement.Subject)} {statement.State} inc {statement.Incarnation} facts {statement.FactsVersion:x}");
+                    text.Append(
+                        CultureInfo.InvariantCulture,
+                        $" {Name(world, statement.Subject)} {statement.State} inc {statement.Incarnation} facts {statement.FactsVersion:x}");
                     text.Append(statement.Accuser.IsNone ? "" : $" by {world.Find(statement.Accuser)?.Index}").Append(statement.History ? " history" : "");
                     break;
                 case MessageKind.Facts when MetadataDelta.TryRead(reader.Bytes, out var delta):
-                    text.Append(CultureInfo.InvariantCulture, $" {Name(world, delta.Owner)} {delta.After:x}..{delta.Upto:x} floor {delta.Floor:x} count {delta.Count}");
+                    text.Append(
+                        CultureInfo.InvariantCulture,
+                        $" {Name(world, delta.Owner)} {delta.After:x}..{delta.Upto:x} floor {delta.Floor:x} count {delta.Count}");
                     break;
                 case MessageKind.Ping or MessageKind.Ack or MessageKind.PingRequest or MessageKind.Nack when ProbeMessage.TryRead(reader.Bytes, out var probe):
                     text.Append(CultureInfo.InvariantCulture, $" #{probe.Sequence}");
@@ -51,7 +55,9 @@ internal static class PacketText
         {
             if (reader.Field == EntryField && reader.Type == WireType.Bytes && SyncEntry.TryRead(reader.Bytes, out var entry))
             {
-                text.Append(CultureInfo.InvariantCulture, $" [{Name(world, entry.Subject)} {entry.State} inc {entry.Incarnation} facts {entry.Metadata.Version:x}]");
+                text.Append(
+                    CultureInfo.InvariantCulture,
+                    $" [{Name(world, entry.Subject)} {entry.State} inc {entry.Incarnation} facts {entry.Metadata.Version:x}]");
             }
         }
     }

@@ -24,7 +24,8 @@ internal sealed class OwnNetwork : IAsyncDisposable
     }
 
     /// <summary>Starts a program of .NET there.</summary>
-    public TestProcess Start(string program, params string[] arguments) => TestProcess.Start("nsenter", ["--target", $"{_holder.Id}", "--net", "dotnet", program, .. arguments]);
+    public TestProcess Start(string program, params string[] arguments) =>
+        TestProcess.Start("nsenter", ["--target", $"{_holder.Id}", "--net", "dotnet", program, .. arguments]);
 
     /// <summary>Adds an address that programs do not take for loopback.</summary>
     public async Task AddAddressAsync(string address)

@@ -16,12 +16,15 @@ internal sealed class ProcessLog(string name, string? folder = null)
     private static readonly ConcurrentDictionary<string, Lazy<string>> Folders = new(StringComparer.Ordinal);
     private static int _count;
 
-    private readonly string _path = Path.Combine(folder ?? Folder, string.Create(CultureInfo.InvariantCulture, $"{Interlocked.Increment(ref _count):000}-{name}.log"));
+    private readonly string _path = Path.Combine(
+        folder ?? Folder, string.Create(CultureInfo.InvariantCulture, $"{Interlocked.Increment(ref _count):000}-{name}.log"));
     private readonly Lock _gate = new();
 
     /// <summary>The folder of the running test. Fixtures and the children of tests have one for their process.</summary>
     public static string Folder => Folders.GetOrAdd(
-        TestContext.Current is { TestClass: { } type, TestMethod: { } method } ? $"{type.TestClassName}.{method.MethodName}" : $"process-{Environment.ProcessId}",
+        TestContext.Current is { TestClass: { } type, TestMethod: { } method }
+            ? $"{type.TestClassName}.{method.MethodName}"
+            : $"process-{Environment.ProcessId}",
         static test => new(() => CreateEmpty(Path.Combine(RepositoryFile.Folder, "artifacts", "test-results", "logs", test)))).Value;
 
     public void Add(string line)

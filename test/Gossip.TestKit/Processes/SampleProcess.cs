@@ -15,7 +15,8 @@ internal static class SampleProcess
     {
         // A host reads appsettings.json from its working directory, and the folder of the tests has that of another sample.
         var process = TestProcess.Start(new ProcessStartInfo("dotnet", ["exec", path, .. arguments]) { WorkingDirectory = Path.GetDirectoryName(path) });
-        process.CheckOutput = output => Assert.False(ErrorMarks.Any(mark => output.Contains(mark, StringComparison.Ordinal)), $"{path} has logged an error:\n{output}");
+        process.CheckOutput = output =>
+            Assert.False(ErrorMarks.Any(mark => output.Contains(mark, StringComparison.Ordinal)), $"{path} has logged an error:\n{output}");
         return process;
     }
 

@@ -122,7 +122,9 @@ internal sealed class TestProcess : IAsyncDisposable
     /// <summary>Waits for the next line of the standard output.</summary>
     public async Task<string> ReadLineAsync(TimeSpan? patience = null)
     {
-        Assert.True(await _lines.Reader.WaitToReadAsync(Token).AsTask().WaitAsync(patience ?? Patience, Token), $"It ended before it printed the next line:\n{Output}");
+        Assert.True(
+            await _lines.Reader.WaitToReadAsync(Token).AsTask().WaitAsync(patience ?? Patience, Token),
+            $"It ended before it printed the next line:\n{Output}");
         return await _lines.Reader.ReadAsync(Token);
     }
 

@@ -29,7 +29,8 @@ internal static class DnsBytes
         return bytes;
     }
 
-    public static byte[] Record(byte[] name, ushort type, uint ttl, byte[] data) => [.. name, .. Number(type), 0, 1, .. Long(ttl), .. Number(data.Length), .. data];
+    public static byte[] Record(byte[] name, ushort type, uint ttl, byte[] data) =>
+        [.. name, .. Number(type), 0, 1, .. Long(ttl), .. Number(data.Length), .. data];
 
     public static byte[] Address(string name, string ip, uint ttl = 60) =>
         Record(Name(name), ip.Contains(':', StringComparison.Ordinal) ? Aaaa : A, ttl, IPAddress.Parse(ip).GetAddressBytes());
@@ -44,10 +45,21 @@ internal static class DnsBytes
 
     public static byte[] Query(int id, string name, ushort type) => [.. Number(id), 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, .. Name(name), .. Number(type), 0, 1];
 
-    public static byte[] Reply(byte[] query, int code = 0, bool isCut = false, byte[][]? answers = null, byte[][]? authorities = null, byte[][]? additional = null) =>
+    public static byte[] Reply(
+        byte[] query, int code = 0, bool isCut = false, byte[][]? answers = null, byte[][]? authorities = null, byte[][]? additional = null) =>
     [
-        .. query[..2], (byte)(isCut ? 0x87 : 0x85), (byte)(0x80 | code), 0, 1, .. Number(answers?.Length ?? 0), .. Number(authorities?.Length ?? 0), .. Number(additional?.Length ?? 0), .. query[12..],
-        .. (answers ?? []).SelectMany(record => record), .. (authorities ?? []).SelectMany(record => record), .. (additional ?? []).SelectMany(record => record),
+        .. query[..2],
+        (byte)(isCut ? 0x87 : 0x85),
+        (byte)(0x80 | code),
+        0,
+        1,
+        .. Number(answers?.Length ?? 0),
+        .. Number(authorities?.Length ?? 0),
+        .. Number(additional?.Length ?? 0),
+        .. query[12..],
+        .. (answers ?? []).SelectMany(record => record),
+        .. (authorities ?? []).SelectMany(record => record),
+        .. (additional ?? []).SelectMany(record => record),
     ];
 
     /// <summary>The name and the type that a query asks for.</summary>

@@ -30,7 +30,8 @@ internal sealed class TestAuthority
     public X509Certificate2 Root { get; }
 
     /// <summary>Issues a certificate for the given names and usages.</summary>
-    public X509Certificate2 Issue(string name = "node", NodeId? node = null, string? dnsName = null, bool expired = false, string? revocationList = null, params string[] usages)
+    public X509Certificate2 Issue(
+        string name = "node", NodeId? node = null, string? dnsName = null, bool expired = false, string? revocationList = null, params string[] usages)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);

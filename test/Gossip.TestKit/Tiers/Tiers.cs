@@ -12,7 +12,9 @@ internal sealed class RealAttribute : Attribute, ITraitAttribute
     public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Tier", "Real")];
 }
 
-/// <summary>Marks one of the few real tests that the default run includes. It shows the main job of a package, waits for conditions, and asserts no time.</summary>
+/// <summary>
+/// Marks one of the few real tests that the default run includes. It shows the main job of a package, waits for conditions, and asserts no time.
+/// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 internal sealed class SmokeAttribute : Attribute, ITraitAttribute
 {

@@ -19,8 +19,13 @@ public sealed class AgreementGoldenTests
     [Fact]
     public void Acceptor_messages_keep_their_encoding()
     {
-        Assert.Equal("caecaec98e74 1124c0eca179 cb1b28e44d7b 2e287bdd8572 030ba6bf6d90 e6ab00d9cee3 6f6f595f15d7 c95707d111da", string.Join(' ', AgreementFormatTests.AllRequests().Select(AgreementFormat.Encode).Select(Short)));
-        Assert.Equal("560fa8c85344 c93c9c65737d 4bc053efb419 a291c2e048af 5bf69c2103f0 13ae93bf75f7 da343588a102 e110a6bdaa0b 245719912385 78f23cab373f 0f212f467ee1 ca751ad3505d d4ad14cf60b9", string.Join(' ', AgreementFormatTests.AllReplies().Select(AgreementFormat.Encode).Select(Short)));
+        Assert.Equal(
+            "caecaec98e74 1124c0eca179 cb1b28e44d7b 2e287bdd8572 030ba6bf6d90 e6ab00d9cee3 6f6f595f15d7 c95707d111da",
+            string.Join(' ', AgreementFormatTests.AllRequests().Select(AgreementFormat.Encode).Select(Short)));
+        Assert.Equal(
+            "560fa8c85344 c93c9c65737d 4bc053efb419 a291c2e048af 5bf69c2103f0 13ae93bf75f7 da343588a102 e110a6bdaa0b 245719912385 78f23cab373f 0f212f467ee1 "
+            + "ca751ad3505d d4ad14cf60b9",
+            string.Join(' ', AgreementFormatTests.AllReplies().Select(AgreementFormat.Encode).Select(Short)));
     }
 
     [Fact]
@@ -57,20 +62,33 @@ public sealed class AgreementGoldenTests
     [Fact]
     public void Notice_with_expected_nodes_and_a_lost_store_keeps_its_encoding()
     {
-        var notice = new AgreementNotice { ReplicaId = Seat.ReplicaId, Expect = 2, ExpectOf = 3, Generation = 8, ReplicaObservations = [new ReplicaObservation(Seat.ReplicaId, 4, 5, IsDuplicated: true)], LostStorageEpoch = 6 };
+        var notice = new AgreementNotice
+        {
+            ReplicaId = Seat.ReplicaId,
+            Expect = 2,
+            ExpectOf = 3,
+            Generation = 8,
+            ReplicaObservations = [new ReplicaObservation(Seat.ReplicaId, 4, 5, IsDuplicated: true)],
+            LostStorageEpoch = 6,
+        };
 
-        Assert.Equal("0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf2a0058026003680872180a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf1004180520017806", Convert.ToHexStringLower(notice.Encode()));
+        Assert.Equal(
+            "0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf2a0058026003680872180a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf1004180520017806",
+            Convert.ToHexStringLower(notice.Encode()));
         Assert.Equal((2, 3, 6L), AgreementNotice.Read(notice.Encode()) is { } read ? (read.Expect, read.ExpectOf, read.LostStorageEpoch) : default);
     }
 
     [Fact]
     public void Turn_message_keeps_its_encoding() =>
-        Assert.Equal("080212150a10000102030405060708090a0b0c0d0e0f10a2221805", Convert.ToHexStringLower(new TurnMessage(TurnStep.Grant, new Turn(Life, 5)).Encode()));
+        Assert.Equal(
+            "080212150a10000102030405060708090a0b0c0d0e0f10a2221805",
+            Convert.ToHexStringLower(new TurnMessage(TurnStep.Grant, new Turn(Life, 5)).Encode()));
 
     [Fact]
     public void Agreement_packet_keeps_its_encoding() => Assert.Equal(
         "67010300e7dcba08417ef8c2000102030405060708090a0b0c0d0e0f0000000000001122e2020808a2221203010203",
-        Convert.ToHexStringLower(AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0xe7dcba08417ef8c2, Life), MessageKind.Turn, Life.Generation, [1, 2, 3])));
+        Convert.ToHexStringLower(AgreementPacket.Write(
+            new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0xe7dcba08417ef8c2, Life), MessageKind.Turn, Life.Generation, [1, 2, 3])));
 
     [Fact]
     public void Table_changes_keep_their_encoding()
@@ -84,7 +102,10 @@ public sealed class AgreementGoldenTests
             new RestoreTable(new TableVersion(7, 9), [("key", new StoredRow(new byte[] { 1 }, 8, IsTerminal: true))]),
         ];
 
-        Assert.Equal("080110071809220b0a036b6579120201022001280b 080210071809220a0a036b65791201031808 080322090a036b657912001808220b0a056f7468657212001806 0804 080510071809220c0a036b657912010118082001", string.Join(' ', changes.Select(change => Convert.ToHexStringLower(TableFormat.Encode(change)))));
+        Assert.Equal(
+            "080110071809220b0a036b6579120201022001280b 080210071809220a0a036b65791201031808 080322090a036b657912001808220b0a056f7468657212001806 0804 "
+            + "080510071809220c0a036b657912010118082001",
+            string.Join(' ', changes.Select(change => Convert.ToHexStringLower(TableFormat.Encode(change)))));
     }
 
     private static string Short(byte[] bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 6));

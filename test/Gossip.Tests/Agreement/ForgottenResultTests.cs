@@ -118,7 +118,8 @@ public sealed class ForgottenResultTests
     [InlineData(7L)]
     public void Proposal_without_a_serial_differs_from_one_of_an_older_version(long? after)
     {
-        Assert.True(ProposalFormat.TryRead(ProposalFormat.Encode(new Proposal(First, TimeSpan.Zero, TakeOver: false, default, After: after)), out Proposal read));
+        Assert.True(
+            ProposalFormat.TryRead(ProposalFormat.Encode(new Proposal(First, TimeSpan.Zero, TakeOver: false, default, After: after)), out Proposal read));
         Assert.Equal(after, read.After);
     }
 
@@ -130,7 +131,9 @@ public sealed class ForgottenResultTests
     private static Change Next(RegisterValue value) => Insert(sequence: 2, ((TableState)value.State).Version);
 
     private static Change Insert(ulong sequence, TableVersion version) => new(
-        new ChangeId(AgreementCluster.Life(1), sequence), 1, TableFormat.Encode(new InsertRow(version, $"{sequence}", new byte[1], IsTerminal: false, Floor: 0)));
+        new ChangeId(AgreementCluster.Life(1), sequence),
+        1,
+        TableFormat.Encode(new InsertRow(version, $"{sequence}", new byte[1], IsTerminal: false, Floor: 0)));
 
     private static Batch Reread(Batch batch) => Batch.TryRead(batch.Encoded.Span, out var read) ? read : throw new InvalidDataException();
 

@@ -51,7 +51,9 @@ internal sealed class LonelyEngine
 
     /// <summary>A member that is here and belongs to the register.</summary>
     public static AgreementPeer Here(int node, int store = 1, Configuration? tells = null, HistoryId? historyId = null) =>
-        Peer(Founder(node, Listed(3), replica: store)) is var peer ? peer with { Notice = peer.Notice! with { HistoryId = historyId ?? HistoryId, Configuration = tells } } : peer;
+        Peer(Founder(node, Listed(3), replica: store)) is var peer
+            ? peer with { Notice = peer.Notice! with { HistoryId = historyId ?? HistoryId, Configuration = tells } }
+            : peer;
 
     public static AgreementPeer Gone(int node) => Here(node) with { Presence = PeerPresence.Dead };
 

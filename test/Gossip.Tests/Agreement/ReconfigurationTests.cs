@@ -209,7 +209,10 @@ public sealed class ReconfigurationTests
         var proposer = _cluster.Proposer(10);
         proposer.Follow(Instant.Zero, new RegisterId(founders, 0), founding, null);
         var historyId = new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), Guid.Empty, 0);
-        proposer.CreateRegister(_cluster.Now, historyId, [_cluster.Ids[0], _cluster.Ids[1] with { ReplicaId = founders }, _cluster.Ids[2] with { ReplicaId = founders }]);
+        proposer.CreateRegister(
+            _cluster.Now,
+            historyId,
+            [_cluster.Ids[0], _cluster.Ids[1] with { ReplicaId = founders }, _cluster.Ids[2] with { ReplicaId = founders }]);
         _cluster.Run();
         _cluster.Pass(AgreementCluster.Timing.StageTimeout * 2);
         Assert.Equal((0, false), (proposer.Register.Epoch, proposer.IsReconfiguring));
@@ -235,7 +238,11 @@ public sealed class ReconfigurationTests
         var proposer = _cluster.Proposer(10);
         proposer.Follow(Instant.Zero, new RegisterId(founders, 0), founding, null);
 
-        proposer.CreateRegister(_cluster.Now, new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), AgreementCluster.Incarnation, 1), [_cluster.Ids[0]], new SuccessorContent(Sessions.None, new byte[size], "a test"));
+        proposer.CreateRegister(
+            _cluster.Now,
+            new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), AgreementCluster.Incarnation, 1),
+            [_cluster.Ids[0]],
+            new SuccessorContent(Sessions.None, new byte[size], "a test"));
         _cluster.Run();
 
         Assert.Equal(isFounded, proposer.Register.Epoch == 1);

@@ -25,7 +25,9 @@ public sealed class RecoveryTests
 
         var survey = Ask(2, recovers: false);
         Assert.Null(survey.Refusal);
-        Assert.Equal([Acceptor(2), Acceptor(3)], survey.Copies.Select(told => told.From).Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
+        Assert.Equal(
+            [Acceptor(2), Acceptor(3)],
+            survey.Copies.Select(told => told.From).Order(Comparer<AcceptorId>.Create((a, b) => a.Node.CompareTo(b.Node))));
         Assert.True(survey.Copies[0].Height >= version && survey.Copies[0].Register.Id == parent.Incarnation);
         Assert.Equal(parent.Incarnation, _cluster[2].Engine.HistoryId.Incarnation);
 
@@ -85,7 +87,14 @@ public sealed class RecoveryTests
         Assert.Equal(parent.Incarnation, _cluster[1].Engine.HistoryId.Incarnation);
         Assert.NotEqual(parent.Incarnation, _cluster[2].Engine.HistoryId.Incarnation);
 
-        var answers = AnswersOf(2, new Proposal(new Change(new ChangeId(_cluster[1].Setup.Self, 1000), 1000, TableFormat.Encode(new ClearTable())), TimeSpan.FromSeconds(5), TakeOver: true, Position.None, parent.Incarnation));
+        var answers = AnswersOf(
+            2,
+            new Proposal(
+                new Change(new ChangeId(_cluster[1].Setup.Self, 1000), 1000, TableFormat.Encode(new ClearTable())),
+                TimeSpan.FromSeconds(5),
+                TakeOver: true,
+                Position.None,
+                parent.Incarnation));
 
         Assert.Equal(Verdict.NotLeader, Assert.Single(answers).Verdict);
         Assert.Equal("a b", _cluster.Keys(2));
@@ -219,7 +228,8 @@ public sealed class RecoveryTests
         engine.Survey(recovers: true);
         Assert.Empty(engine.Outbox.Surveys); // it is asked what there is
 
-        static AgreementPeer Lost(int node) => LonelyEngine.Here(node, store: 2) is var peer ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 1 } } : peer;
+        static AgreementPeer Lost(int node) =>
+            LonelyEngine.Here(node, store: 2) is var peer ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 1 } } : peer;
     }
 
     [Fact]
@@ -229,7 +239,8 @@ public sealed class RecoveryTests
         engine.Hears(LonelyEngine.Gone(0), LonelyEngine.Gone(1));
         engine.Survey(recovers: true);
         engine.Wait(30); // the node's own store does not answer
-        Assert.Contains("has voted for a recovery that is not complete yet", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
+        Assert.Contains(
+            "has voted for a recovery that is not complete yet", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
 
         engine.Outbox.Clear();
         engine.Converse(5);
@@ -262,7 +273,10 @@ public sealed class RecoveryTests
 
         client.Engine.OnPeers(_cluster.Now, [client.Heard[0] with { Notice = null }]);
 
-        Assert.Contains("cannot reach any member", TableStatusReport.DescribeUnavailability(client.Engine, client.Setup, failedJoin: null, _cluster.Now), StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot reach any member",
+            TableStatusReport.DescribeUnavailability(client.Engine, client.Setup, failedJoin: null, _cluster.Now),
+            StringComparison.Ordinal);
     }
 
     [Fact]

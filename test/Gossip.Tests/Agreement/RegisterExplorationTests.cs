@@ -16,7 +16,8 @@ public sealed class RegisterExplorationTests
     [InlineData(2, 1, 1, 0, 0, 2, 3639)]
     [InlineData(1, 2, 1, 1, 1, 2, 214)]
     [Slow]
-    public void Exhaustive_exploration_of_small_bounds_finds_no_violation(int proposers, int operations, int reconfigurations, int duplicates, int restarts, int mostChosen, long states)
+    public void Exhaustive_exploration_of_small_bounds_finds_no_violation(
+        int proposers, int operations, int reconfigurations, int duplicates, int restarts, int mostChosen, long states)
     {
         var exploration = ReducedExploration.Run(new ExplorationBounds
         {

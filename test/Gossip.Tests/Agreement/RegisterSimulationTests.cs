@@ -28,7 +28,11 @@ public sealed class RegisterSimulationTests
             return; // a sample is too small for everything to happen in it
         }
 
-        foreach (var happening in RegisterCounts.All.Except([Happening.RecordsLost, Happening.Unknown, Happening.Forgotten, Happening.NewcomerKilled, Happening.TurnedBack, Happening.FoundedUnheard, Happening.DirectoryRemoved, .. Transfers]))
+        foreach (var happening in RegisterCounts.All.Except(
+            [
+                Happening.RecordsLost, Happening.Unknown, Happening.Forgotten, Happening.NewcomerKilled,
+                Happening.TurnedBack, Happening.FoundedUnheard, Happening.DirectoryRemoved, .. Transfers,
+            ]))
         {
             Assert.True(campaign.Counts[happening] > 0, $"no {happening}");
         }
@@ -65,7 +69,9 @@ public sealed class RegisterSimulationTests
         Enumerable.Range(1, SeedsForABug).Select(seed => RegisterRun.Play(RegisterRun.DrawPassingFaults((ulong)seed), new FailureAsDeparture()).Violation),
         violation => violation is { Rule: AnyMajority.Rule } && violation.Message.Contains("cannot write", StringComparison.Ordinal));
 
-    /// <summary>Three, five and seven nodes, and enough nodes for five voters; each kind of bootstrap; and wrong clocks with and without a version floor.</summary>
+    /// <summary>
+    /// Three, five and seven nodes, and enough nodes for five voters; each kind of bootstrap; and wrong clocks with and without a version floor.
+    /// </summary>
     [Fact]
     public void Simulation_seeds_cover_every_kind_of_setup()
     {
@@ -78,7 +84,9 @@ public sealed class RegisterSimulationTests
         Assert.Equal([false, true], setups.Where(setup => setup.Skew == TimeSpan.FromMinutes(5)).Select(setup => setup.HasFloor).Distinct().Order());
     }
 
-    /// <summary>Voters were not replaced. A node that once refused to vote was never chosen again, and an acceptor whose reply was lost counted as silent for ever.</summary>
+    /// <summary>
+    /// Voters were not replaced. A node that once refused to vote was never chosen again, and an acceptor whose reply was lost counted as silent for ever.
+    /// </summary>
     [Theory]
     [InlineData(1016)]
     [InlineData(1216)]
@@ -106,7 +114,8 @@ public sealed class RegisterSimulationTests
     [InlineData(6)]
     public void Nodes_with_two_bootstrap_lists_create_no_register_and_say_why(ulong seed)
     {
-        var run = RegisterRun.Play(RegisterRun.Draw(seed) with { Opening = Opening.TwoLists, Founders = 3, Nodes = 7, IsByNumber = false, Disaster = Disaster.None, Drift = 0 });
+        var run = RegisterRun.Play(
+            RegisterRun.Draw(seed) with { Opening = Opening.TwoLists, Founders = 3, Nodes = 7, IsByNumber = false, Disaster = Disaster.None, Drift = 0 });
 
         AssertKept(run);
         Assert.Equal(1, run.Counts[Happening.TwoLists]);
@@ -216,7 +225,8 @@ public sealed class RegisterSimulationTests
 
     [Fact]
     [Long(IsPatient = true)]
-    public void Plain_exploration_finds_an_injected_bug() => Assert.NotNull(Exploration.Run(Rivals with { Restarts = 0, MaxStates = 100_000 }, new LowerBallot()).Violation);
+    public void Plain_exploration_finds_an_injected_bug() =>
+        Assert.NotNull(Exploration.Run(Rivals with { Restarts = 0, MaxStates = 100_000 }, new LowerBallot()).Violation);
 
     /// <summary>A change of the protocol may make a seed too quiet to count, which breaks no promise.</summary>
     private static void AssertKept(RegisterResult run) => Assert.True(run.Violation is null or { Rule: RegisterRun.NonVacuity }, run.Violation?.Message);

@@ -71,7 +71,9 @@ public sealed class TableHistoryCheckTests
     {
         AssertSeen(TableHistoryCheck.SkippedVersion, [Insert(0, 1, "a", 0, Done(2))]);
         var (one, two) = Tables();
-        AssertSeen(TableHistoryCheck.SkippedVersion, [Insert(0, 1, "a", 0, Done(1)), Read(2, 3, new TableState { Version = new TableVersion(2, 2), Rows = one.Rows, SizeInBytes = one.SizeInBytes })]);
+        AssertSeen(
+            TableHistoryCheck.SkippedVersion,
+            [Insert(0, 1, "a", 0, Done(1)), Read(2, 3, new TableState { Version = new TableVersion(2, 2), Rows = one.Rows, SizeInBytes = one.SizeInBytes })]);
         Assert.NotEqual(one.Version, two.Version);
     }
 
@@ -169,7 +171,8 @@ public sealed class TableHistoryCheckTests
     private static TableChange ChangeOf(TableOperation operation) => operation.Kind switch
     {
         TableOperationKind.Insert => new InsertRow(operation.Expected, operation.Key, Encoding.UTF8.GetBytes(operation.Value), IsTerminal: false, Floor: 0),
-        TableOperationKind.Update => new UpdateRow(operation.Expected, operation.Key, operation.RowStamp, Encoding.UTF8.GetBytes(operation.Value), IsTerminal: false),
+        TableOperationKind.Update =>
+            new UpdateRow(operation.Expected, operation.Key, operation.RowStamp, Encoding.UTF8.GetBytes(operation.Value), IsTerminal: false),
         _ => new RemoveRows([(operation.Key, operation.RowStamp)]),
     };
 
@@ -200,5 +203,16 @@ public sealed class TableHistoryCheckTests
         new() { Index = (int)begun, Client = 0, Kind = TableOperationKind.Read, Begun = begun, Ended = ended, Seen = seen };
 
     private static TableOperation Insert(long begun, long ended, string key, int expected, TableResult result) =>
-        new() { Index = (int)begun, Client = 0, Kind = TableOperationKind.Insert, Begun = begun, Ended = ended, Key = key, Value = key, Expected = new TableVersion(expected, expected), Result = result };
+        new()
+        {
+            Index = (int)begun,
+            Client = 0,
+            Kind = TableOperationKind.Insert,
+            Begun = begun,
+            Ended = ended,
+            Key = key,
+            Value = key,
+            Expected = new TableVersion(expected, expected),
+            Result = result,
+        };
 }

@@ -57,7 +57,9 @@ public sealed partial class ResultTypeTests
         await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options => options.Table = new TableOptions(), cancellationToken: Token);
         var node = cluster["a"];
         using var held = await cluster.RunAsync(node.Locks.AcquireAsync("job", Token), Token);
-        var failed = await cluster.RunAsync(node.Messages.RequestEachAsync(Target.All, 200, MessagePayload.Empty, cancellationToken: Token).SingleAsync(Token).AsTask(), Token);
+        var failed = await cluster.RunAsync(
+            node.Messages.RequestEachAsync(Target.All, 200, MessagePayload.Empty, cancellationToken: Token).SingleAsync(Token).AsTask(),
+            Token);
         var status = await cluster.RunAsync(node.GetTableStatusAsync(Token), Token);
 
         Assert.Equal(held.Token, Json(held).GetProperty("token").GetInt64());
@@ -98,7 +100,8 @@ public sealed partial class ResultTypeTests
     public void IntelliSense_offers_no_name_with_acceptor()
     {
         var names = typeof(GossipNode).Assembly.GetExportedTypes().Where(IsOffered)
-            .SelectMany(static type => type.GetMembers().Where(static member => member is not MethodInfo { IsSpecialName: true } && IsOffered(member)).Append(type))
+            .SelectMany(
+                static type => type.GetMembers().Where(static member => member is not MethodInfo { IsSpecialName: true } && IsOffered(member)).Append(type))
             .Select(static member => member.Name);
 
         Assert.DoesNotContain(names, static name => name.Contains("acceptor", StringComparison.OrdinalIgnoreCase));
@@ -111,7 +114,9 @@ public sealed partial class ResultTypeTests
     {
         outer = outer.Add(constructor.DeclaringType!);
         var value = constructor.Invoke([.. constructor.GetParameters().Select(parameter => Sample(parameter.ParameterType, outer))]);
-        foreach (var property in value.GetType().GetProperties().Where(static property => property.SetMethod is { IsPublic: true } && property.DeclaringType != typeof(Exception)))
+        foreach (var property in value.GetType()
+            .GetProperties()
+            .Where(static property => property.SetMethod is { IsPublic: true } && property.DeclaringType != typeof(Exception)))
         {
             property.SetValue(value, Sample(property.PropertyType, outer));
         }
@@ -139,7 +144,9 @@ public sealed partial class ResultTypeTests
 
         if (type.IsGenericType && type.GetGenericArguments() is [var element] && type.IsAssignableTo(typeof(IEnumerable<>).MakeGenericType(element)))
         {
-            var create = (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableSortedSet<>) ? (Func<object, object>)SetOf<int> : ArrayOf<int>).Method;
+            var create = (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ImmutableSortedSet<>)
+                ? (Func<object, object>)SetOf<int>
+                : ArrayOf<int>).Method;
             return create.GetGenericMethodDefinition().MakeGenericMethod(element).Invoke(null, [Sample(element, outer)]);
         }
 

@@ -18,11 +18,16 @@ public sealed class ShortCallTests
     {
         var types = typeof(GossipNode).Assembly.GetExportedTypes();
         var extensions = types.SelectMany(static type => type.GetMethods(BindingFlags.Public | BindingFlags.Static))
-            .Select(static method => Describe(method, method.GetParameters().Select(static parameter => parameter.ParameterType))).ToHashSet(StringComparer.Ordinal);
+            .Select(static method => Describe(method, method.GetParameters().Select(static parameter => parameter.ParameterType)))
+            .ToHashSet(StringComparer.Ordinal);
         var wanted = types.Where(static type => type.IsInterface).SelectMany(static type => type.GetMethods())
             .Where(static method => method.GetParameters() is [.., { Name: "options" }, { Name: "cancellationToken" }])
             .Select(static method => Describe(
-                method, method.GetParameters().Where(static parameter => parameter.Name != "options").Select(static parameter => parameter.ParameterType).Prepend(method.DeclaringType!)))
+                method,
+                method.GetParameters()
+                    .Where(static parameter => parameter.Name != "options")
+                    .Select(static parameter => parameter.ParameterType)
+                    .Prepend(method.DeclaringType!)))
             .ToList();
 
         Assert.NotEmpty(wanted);
@@ -52,7 +57,9 @@ public sealed class ShortCallTests
         Assert.NotNull(await cluster.RunAsync(node.Store.SetAsync("k", default, null)));
         Assert.True((await node.Messages.SendAsync(Target.Tag("none"), Ask, default, null)).IsEmpty);
         Assert.True((await cluster.RunAsync(node.Topics.PublishAsync("t", Ask, default, null).AsTask())).IsEmpty);
-        await Assert.ThrowsAsync<MemberUnreachableException>(() => cluster.RunAsync(node.Messages.RequestAsync(default, Ask, default))); // a null Target would be refused
+
+        // A null Target would be refused.
+        await Assert.ThrowsAsync<MemberUnreachableException>(() => cluster.RunAsync(node.Messages.RequestAsync(default, Ask, default)));
         await Assert.ThrowsAsync<MemberUnreachableException>(() => cluster.RunAsync(node.Messages.RequestAsync<string, string>(default, "tea")));
 #pragma warning restore xUnit1051
     }
@@ -80,7 +87,8 @@ public sealed class ShortCallTests
         using var cancellation = new CancellationTokenSource();
         var waiting = cluster["b"].Locks.AcquireAsync("job", cancellation.Token);
 
-        var error = await Assert.ThrowsAsync<TimeoutException>(() => cluster.RunAsync(cluster["b"].Locks.AcquireAsync("job", TimeSpan.FromSeconds(1), Token), Token));
+        var error = await Assert.ThrowsAsync<TimeoutException>(
+            () => cluster.RunAsync(cluster["b"].Locks.AcquireAsync("job", TimeSpan.FromSeconds(1), Token), Token));
         Assert.Contains("'job'", error.Message, StringComparison.Ordinal);
         Assert.False(waiting.IsCompleted);
         await cancellation.CancelAsync();
@@ -108,8 +116,13 @@ public sealed class ShortCallTests
         Assert.Equal("c", await AskAsync(Target.Tag("c")));
         Assert.Equal("b", await AskAsync(Target.Node(cluster.IdOf("b"))));
         Assert.Equal(["b", "c"], new[] { await AskAsync(inTurn), await AskAsync(inTurn) }.Order(StringComparer.Ordinal));
-        Assert.NotEqual("a", (await cluster.RunAsync(cluster["a"].Messages.RequestAsync(Target.All, Ask, MessagePayload.FromText("?"), Token), Token)).ReadText());
-        Assert.Contains("No other member matches", (await Assert.ThrowsAsync<MemberUnreachableException>(() => AskAsync(Target.Tag("a")))).Message, StringComparison.Ordinal);
+        Assert.NotEqual(
+            "a",
+            (await cluster.RunAsync(cluster["a"].Messages.RequestAsync(Target.All, Ask, MessagePayload.FromText("?"), Token), Token)).ReadText());
+        Assert.Contains(
+            "No other member matches",
+            (await Assert.ThrowsAsync<MemberUnreachableException>(() => AskAsync(Target.Tag("a")))).Message,
+            StringComparison.Ordinal);
         Assert.Equal(5, asked);
 
         Task<string> AskAsync(Target target) => cluster.RunAsync(cluster["a"].Messages.RequestAsync<string, string>(target, "?", Token), Token);
@@ -130,7 +143,11 @@ public sealed class ShortCallTests
         Assert.Equal(["a"], await AskAsync(Target.Silos("web")));
 
         Task<List<string>> AskAsync(Target target) => cluster.RunAsync(
-            cluster["a"].Messages.RequestEachAsync(target, new AskName(1), Token).Select(static each => each.Reply).Order(StringComparer.Ordinal).ToListAsync(Token).AsTask(),
+            cluster["a"].Messages.RequestEachAsync(target, new AskName(1), Token)
+                .Select(static each => each.Reply)
+                .Order(StringComparer.Ordinal)
+                .ToListAsync(Token)
+                .AsTask(),
             Token);
     }
 
@@ -196,7 +213,10 @@ public sealed class ShortCallTests
     [Fact]
     public void View_and_snapshot_of_a_test_find_what_they_were_given()
     {
-        ClusterMember[] members = [.. Enumerable.Range(0, 9).Select(static index => new ClusterMember(NodeId.Derive("test", $"{index}")) { IsLocal = index == 4 })];
+        ClusterMember[] members =
+        [
+            .. Enumerable.Range(0, 9).Select(static index => new ClusterMember(NodeId.Derive("test", $"{index}")) { IsLocal = index == 4 }),
+        ];
         TableRow[] rows = [new("c", new byte[1]), new("b", new byte[1], new TableVersion(1, "7")), new("a", new byte[1])];
         var (view, snapshot) = (new ClusterView(members), new TableSnapshot(default, rows));
 

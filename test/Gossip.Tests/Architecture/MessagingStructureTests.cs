@@ -16,24 +16,36 @@ public sealed class MessagingStructureTests
     public void Only_the_composition_names_the_adapter_for_the_old_protocol()
     {
         var adapter = Files("Legacy", "Messaging", "WithoutLanes");
-        var types = adapter.SelectMany(static file => Parse(file).DescendantNodes().OfType<BaseTypeDeclarationSyntax>()).Select(static type => type.Identifier.Text).ToArray();
+        var types = adapter.SelectMany(static file => Parse(file).DescendantNodes().OfType<BaseTypeDeclarationSyntax>())
+            .Select(static type => type.Identifier.Text)
+            .ToArray();
         var others = Files().Except(adapter).Select(static file => (Name: Path.GetFileName(file), Text: File.ReadAllText(file))).ToArray();
 
         var composition = Assert.Single(others, static file => file.Text.Contains("new MessageReceiver(", StringComparison.Ordinal));
-        Assert.Equal([composition.Name], others.Where(file => types.Any(type => file.Text.Contains(type, StringComparison.Ordinal))).Select(static file => file.Name));
+        Assert.Equal(
+            [composition.Name],
+            others.Where(file => types.Any(type => file.Text.Contains(type, StringComparison.Ordinal))).Select(static file => file.Name));
     }
 
     /// <summary>Only <c>Lanes/Running</c> may block, wait, read a clock or reach the network.</summary>
     [Fact]
     public void Core_of_lanes_names_no_lock_timer_task_thread_or_clock()
     {
-        string[] impure = ["lock", "async", "Lock", "Monitor", "ITimer", "TimeProvider", "Stopwatch", "Task", "ValueTask", "Thread", "ThreadPool", "INodeContext", "ITransportConnection"];
+        string[] impure =
+        [
+            "lock", "async", "Lock", "Monitor", "ITimer", "TimeProvider", "Stopwatch", "Task", "ValueTask", "Thread",
+            "ThreadPool", "INodeContext", "ITransportConnection",
+        ];
         var driver = Files("Messaging", "Lanes", "Running");
         var core = Files("Messaging", "Lanes").Except(driver).ToArray();
         var forbidden = impure.Concat(driver.Select(Path.GetFileNameWithoutExtension)).ToHashSet();
 
         Assert.Contains("LaneEngine.cs", core.Select(Path.GetFileName));
-        Assert.Empty(from file in core from token in Parse(file).DescendantTokens() where forbidden.Contains(token.Text) select $"{Path.GetFileName(file)}: {token.Text}");
+        Assert.Empty(
+            from file in core
+            from token in Parse(file).DescendantTokens()
+            where forbidden.Contains(token.Text)
+            select $"{Path.GetFileName(file)}: {token.Text}");
     }
 
     [Fact]

@@ -8,8 +8,8 @@ using Xunit;
 namespace Gossip.Tests.Architecture;
 
 /// <summary>
-/// A module is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the modules that each module may use, and these tests compare
-/// it with the source. A type belongs to the module of its file, and <c>Legacy/Topics</c> is a part of the module <c>Topics</c>.
+/// A module is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the modules that each module may use, and these tests
+/// compare it with the source. A type belongs to the module of its file, and <c>Legacy/Topics</c> is a part of the module <c>Topics</c>.
 /// </summary>
 [Slow]
 public sealed partial class ModuleDependencyTests
@@ -66,7 +66,9 @@ public sealed partial class ModuleDependencyTests
         {
             var cells = row.Split('|', StringSplitOptions.TrimEntries);
             string[] mayUse = cells[3] == "all above" ? [.. allowed.Keys] : [.. Quoted().Matches(cells[3]).Select(static name => name.Value)];
-            Assert.All(mayUse, used => Assert.True(allowed.ContainsKey(used), $"docs/internals/architecture.md: {cells[1]} may use '{used}', which is not above it."));
+            Assert.All(
+                mayUse,
+                used => Assert.True(allowed.ContainsKey(used), $"docs/internals/architecture.md: {cells[1]} may use '{used}', which is not above it."));
             allowed.Add(cells[1].Trim('`'), mayUse);
         }
 
@@ -77,13 +79,19 @@ public sealed partial class ModuleDependencyTests
     private static CSharpCompilation Compile()
     {
         var trees = Directory.EnumerateFiles(Source, "*.cs", SearchOption.AllDirectories)
-            .Where(static path => !Path.GetRelativePath(Source, path).StartsWith("obj", StringComparison.Ordinal) && !Path.GetRelativePath(Source, path).StartsWith("bin", StringComparison.Ordinal))
+            .Where(static path =>
+                !Path.GetRelativePath(Source, path).StartsWith("obj", StringComparison.Ordinal)
+                && !Path.GetRelativePath(Source, path).StartsWith("bin", StringComparison.Ordinal))
             .AsParallel()
             .Select(static path => CSharpSyntaxTree.ParseText(File.ReadAllText(path), path: path, cancellationToken: CancellationToken.None));
         var assemblies = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(static path => Path.GetFileName(path) != "Gossip.dll")
             .Select(static path => MetadataReference.CreateFromFile(path));
-        return CSharpCompilation.Create("Gossip", [CSharpSyntaxTree.ParseText(ImplicitUsings, cancellationToken: Token), .. trees], assemblies, new(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
+        return CSharpCompilation.Create(
+            "Gossip",
+            [CSharpSyntaxTree.ParseText(ImplicitUsings, cancellationToken: Token), .. trees],
+            assemblies,
+            new(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
     }
 
     /// <summary>Maps the names of types and extension methods to the modules that declare them.</summary>
@@ -93,7 +101,8 @@ public sealed partial class ModuleDependencyTests
         {
             BaseTypeDeclarationSyntax type => type.Identifier.Text,
             DelegateDeclarationSyntax type => type.Identifier.Text,
-            MethodDeclarationSyntax { ParameterList.Parameters: [var first, ..] } method when first.Modifiers.Any(SyntaxKind.ThisKeyword) => method.Identifier.Text,
+            MethodDeclarationSyntax { ParameterList.Parameters: [var first, ..] } method when first.Modifiers.Any(SyntaxKind.ThisKeyword) =>
+                method.Identifier.Text,
             _ => null,
         }).OfType<string>().Select(name => (Name: name, Module: ModuleOf(tree))))
         .Distinct()

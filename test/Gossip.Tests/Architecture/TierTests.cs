@@ -16,7 +16,8 @@ public sealed partial class TierTests
     public void Class_that_uses_real_sockets_clocks_or_processes_is_marked()
     {
         var sources = ReadSources();
-        var reasons = sources.Where(static source => RealThing().IsMatch(source.Text)).ToDictionary(static source => source, static source => RealThing().Match(source.Text).Value);
+        var reasons = sources.Where(static source => RealThing().IsMatch(source.Text))
+            .ToDictionary(static source => source, static source => RealThing().Match(source.Text).Value);
         var helpers = new Queue<Source>(reasons.Keys.Where(static source => !source.HasTests));
         while (helpers.TryDequeue(out var helper))
         {
@@ -61,12 +62,14 @@ public sealed partial class TierTests
     /// <summary>Reads the files of the test projects, without comments. The parts of a partial class count as one.</summary>
     private static List<Source> ReadSources() =>
     [
-        .. from project in Directory.GetDirectories(Path.Combine(RepositoryFile.Folder, "test"), "*.Tests").Append(Path.Combine(RepositoryFile.Folder, "test", Kit))
+        .. from project in Directory.GetDirectories(Path.Combine(RepositoryFile.Folder, "test"), "*.Tests")
+            .Append(Path.Combine(RepositoryFile.Folder, "test", Kit))
            from file in Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories)
            let name = Path.GetFileName(file).Split('.')[0]
            where !Harmless.Contains(name) && Path.GetRelativePath(project, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj" or "Programs")
-           group Comment().Replace(File.ReadAllText(file), "") by (Project: Path.GetFileName(project), Folder: Path.GetDirectoryName(file), Name: name) into parts
-           select new Source(parts.Key.Project, parts.Key.Name, string.Join('\n', parts)),
+           group Comment().Replace(File.ReadAllText(file), "")
+               by (Project: Path.GetFileName(project), Folder: Path.GetDirectoryName(file), Name: name) into parts
+               select new Source(parts.Key.Project, parts.Key.Name, string.Join('\n', parts)),
     ];
 
     [GeneratedRegex(
@@ -76,7 +79,8 @@ public sealed partial class TierTests
         + @"|Task\.Delay\((?![^;]*(Infinite|[cC]lock|[tT]ime\b)))")]
     private static partial Regex RealThing();
 
-    [GeneratedRegex(@"^(?:(?<mark>\[(?:Real|Virtual|Long)\])\s+|\[.*\]\s+)*public (?:sealed |partial )*class (?<name>\w+(?:Tests|Contract))\b", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^(?:(?<mark>\[(?:Real|Virtual|Long)\])\s+|\[.*\]\s+)*public (?:sealed |partial )*class (?<name>\w+(?:Tests|Contract))\b", RegexOptions.Multiline)]
     private static partial Regex TestClass();
 
     [GeneratedRegex(
@@ -96,6 +100,8 @@ public sealed partial class TierTests
         public bool HasTests => TestClass().IsMatch(Text);
 
         public bool HasUnmarkedClass =>
-            TestClass().Matches(Text).GroupBy(static part => part.Groups["name"].Value).Any(static parts => !parts.Any(static part => part.Groups["mark"].Success));
+            TestClass().Matches(Text)
+                .GroupBy(static part => part.Groups["name"].Value)
+                .Any(static parts => !parts.Any(static part => part.Groups["mark"].Success));
     }
 }

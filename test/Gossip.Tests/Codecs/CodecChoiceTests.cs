@@ -70,7 +70,8 @@ public sealed class CodecChoiceTests
         var types = new MessageTypeRegistry();
         foreach (var number in new[] { -1, 0, 1, 2, 7, 63, 256 })
         {
-            Assert.Contains("64", Assert.Throws<MessageTypeException>(() => types.AddCodec(new TextCodec((PayloadKind)number))).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "64", Assert.Throws<MessageTypeException>(() => types.AddCodec(new TextCodec((PayloadKind)number))).Message, StringComparison.Ordinal);
         }
 
         types.AddCodec(new TextCodec((PayloadKind)255));

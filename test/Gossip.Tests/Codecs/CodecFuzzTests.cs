@@ -89,7 +89,11 @@ public sealed class CodecFuzzTests
         var cluster = MessagingCluster.Of(2, options: options);
         cluster.Publish(); // now each sees what the other has
         var member = cluster.Nodes[0].View.Find(cluster.Nodes[1].Id);
-        byte[][] golden = [.. new[] { 100, 1000, 5000 }.Select(size => compression.CompressFor(member, MessagePayload.FromBytes(new byte[size]))).Select(payload => payload.Encoded.ToArray())];
+        byte[][] golden =
+        [
+            .. new[] { 100, 1000, 5000 }.Select(size => compression.CompressFor(member, MessagePayload.FromBytes(new byte[size])))
+                .Select(payload => payload.Encoded.ToArray()),
+        ];
         Assert.All(golden, each => Assert.True(each.Length < 400));
         Fuzz.Run($"decompression {compressor.Name}", golden, InflatedBound, 0, input =>
         {

@@ -97,7 +97,8 @@ public sealed class CodecNodeTests
         var b = await cluster.AddAsync();
         await cluster.FormedAsync();
         var heard = Listen(b);
-        Assert.True((await a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText(Text), new SendOptions { Delivery = Delivery.BestEffort }, Token)).Succeeded);
+        Assert.True(
+            (await a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText(Text), new SendOptions { Delivery = Delivery.BestEffort }, Token)).Succeeded);
         await Awaiting.UntilAsync(() => heard.Contains(Text));
 
         var newcomer = GossipNode.Create(cluster.Options(options => options.Seeds.Add(LocalCluster.Address(b))));
@@ -128,7 +129,8 @@ public sealed class CodecNodeTests
         }
     };
 
-    private static bool Tells(GossipNode node, GossipNode other) => LocalCluster.Sees(node, other).SystemMetadata.TryGetValue(PayloadCompression.MetadataKey, out MetadataValue _);
+    private static bool Tells(GossipNode node, GossipNode other) =>
+        LocalCluster.Sees(node, other).SystemMetadata.TryGetValue(PayloadCompression.MetadataKey, out MetadataValue _);
 
     private static async Task<string> AskAsync(GossipNode from, GossipNode to) =>
         (await from.Messages.RequestAsync(to.Id, Type, MessagePayload.FromText(Text), cancellationToken: Token)).ReadText();

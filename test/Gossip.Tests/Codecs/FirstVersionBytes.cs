@@ -2,7 +2,8 @@ namespace Gossip.Tests.Codecs;
 
 /// <summary>
 /// What version 0.1 wrote. A program against a checkout of it wrote the values of <see cref="WireCompatibilityTests"/>, each with the contract
-/// <c>JsonSerializerOptions.Web.GetTypeInfo(typeof(T))</c>, by <c>MessagePackCodec.Default.Encode</c> (here in hexadecimal digits) and by <c>JsonCodec.Default.Encode</c>.
+/// <c>JsonSerializerOptions.Web.GetTypeInfo(typeof(T))</c>, by <c>MessagePackCodec.Default.Encode</c> (here in hexadecimal digits) and by
+/// <c>JsonCodec.Default.Encode</c>.
 /// </summary>
 internal static class FirstVersionBytes
 {

@@ -8,7 +8,8 @@ namespace Gossip.Tests.Codecs;
 /// <summary>Types with the attributes of the library MessagePack, and its options.</summary>
 public sealed class MessagePackLibraryTests
 {
-    private static readonly Parcel Sample = new() { Number = 7, Inner = new Plain(1, "x"), Shape = new Dot { X = 3 }, Ids = new() { [new NodeId(5)] = Tone.Dark } };
+    private static readonly Parcel Sample =
+        new() { Number = 7, Inner = new Plain(1, "x"), Shape = new Dot { X = 3 }, Ids = new() { [new NodeId(5)] = Tone.Dark } };
 
     [Fact]
     public void Annotated_type_has_the_bytes_of_the_MessagePack_library()
@@ -29,7 +30,12 @@ public sealed class MessagePackLibraryTests
     [Fact]
     public void Annotated_and_plain_types_can_contain_each_other()
     {
-        foreach (var codec in (MessagePackCodec[])[MessagePackCodec.Default, new(MessagePackSerializerOptions.Standard), new(MessagePackSerializerOptions.Standard.WithCompression(MessagePackCompression.Lz4BlockArray))])
+        foreach (var codec in (MessagePackCodec[])
+        [
+            MessagePackCodec.Default,
+            new(MessagePackSerializerOptions.Standard),
+            new(MessagePackSerializerOptions.Standard.WithCompression(MessagePackCompression.Lz4BlockArray)),
+        ])
         {
             var read = codec.Deserialize<Outer>(codec.Serialize(new Outer("o", [Sample]))).Parcels[0];
             Assert.Equal((7, 1, "x", 3), (read.Number, read.Inner!.Number, read.Inner.Text, ((Dot)read.Shape!).X));
@@ -41,7 +47,10 @@ public sealed class MessagePackLibraryTests
     public void Annotated_types_need_no_contract()
     {
         var types = new MessageTypeRegistry();
-        types.Register<Parcel>(200, new MessagePackCodec(MessagePackSerializerOptions.Standard.WithResolver(CompositeResolver.Create([new PlainFormatter()], [StandardResolver.Instance]))));
+        types.Register<Parcel>(
+            200,
+            new MessagePackCodec(
+                MessagePackSerializerOptions.Standard.WithResolver(CompositeResolver.Create([new PlainFormatter()], [StandardResolver.Instance]))));
         Assert.Equal(7, types.Decode<Parcel>(types.Encode(Sample).Payload).Number);
     }
 
@@ -56,7 +65,10 @@ public sealed class MessagePackLibraryTests
 
     [Fact]
     public void Wrong_use_of_an_attribute_throws_at_registration() =>
-        Assert.Contains(nameof(TwiceTheSame), Assert.Throws<MessageTypeException>(() => new MessageTypeRegistry().Register<TwiceTheSame>(200)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            nameof(TwiceTheSame),
+            Assert.Throws<MessageTypeException>(() => new MessageTypeRegistry().Register<TwiceTheSame>(200)).Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public void Annotated_type_with_private_members_arrives_complete()
@@ -72,7 +84,10 @@ public sealed class MessagePackLibraryTests
 
     [Fact]
     public void Annotated_member_that_the_receiver_cannot_set_is_refused_at_registration() =>
-        Assert.Contains("cannot set Lines. Add a setter", Assert.Throws<MessageTypeException>(() => new MessageTypeRegistry().Register<AnnotatedGetter>(200)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot set Lines. Add a setter",
+            Assert.Throws<MessageTypeException>(() => new MessageTypeRegistry().Register<AnnotatedGetter>(200)).Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public void Derived_annotated_object_is_refused_where_no_union_names_it()

@@ -103,7 +103,9 @@ public sealed class MessagePackWriterTests
         Assert.Equal(head + string.Concat(Enumerable.Repeat("78", size)), Hex(bytes));
         Assert.Equal(bytes, Write(static (ref MessagePackWriter writer, byte[] text) => writer.WriteUtf8(text), bytes[(head.Length / 2)..]));
         Assert.Equal(value, Read(bytes, static (ref MessagePackReader reader) => reader.ReadString()));
-        Assert.Equal(size, Read(bytes, static (ref MessagePackReader reader) => reader.ReadBinary().Length)); // early versions of the format have no other bytes
+
+        // Early versions of the format have no other bytes.
+        Assert.Equal(size, Read(bytes, static (ref MessagePackReader reader) => reader.ReadBinary().Length));
         Passes(Hex(bytes), MessagePackType.String);
     }
 
@@ -189,7 +191,11 @@ public sealed class MessagePackWriterTests
     [InlineData(long.MaxValue, 0u, "c70cff000000007fffffffffffffff")]
     public void Timestamps_have_the_shortest_form_and_read_back(long seconds, uint nanoseconds, string expected)
     {
-        Assert.Equal(expected, Hex(Write(static (ref MessagePackWriter writer, (long, uint) moment) => writer.WriteTimestamp(moment.Item1, moment.Item2), (seconds, nanoseconds))));
+        Assert.Equal(
+            expected,
+            Hex(Write(
+                static (ref MessagePackWriter writer, (long, uint) moment) => writer.WriteTimestamp(moment.Item1, moment.Item2),
+                (seconds, nanoseconds))));
         Assert.Equal((seconds, nanoseconds), Read(Convert.FromHexString(expected), static (ref MessagePackReader reader) => reader.ReadTimestamp()));
     }
 
@@ -203,7 +209,9 @@ public sealed class MessagePackWriterTests
     public void DateTime_values_read_back_as_UTC(string text)
     {
         var value = DateTime.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind);
-        var read = Read(Write(static (ref MessagePackWriter writer, DateTime moment) => writer.WriteTimestamp(moment), value), static (ref MessagePackReader reader) => reader.ReadDateTime());
+        var read = Read(
+            Write(static (ref MessagePackWriter writer, DateTime moment) => writer.WriteTimestamp(moment), value),
+            static (ref MessagePackReader reader) => reader.ReadDateTime());
         Assert.Equal((value, DateTimeKind.Utc), (read, read.Kind));
     }
 
@@ -253,11 +261,24 @@ public sealed class MessagePackWriterTests
     {
         Assert.Contains("System.Byte", Fails("cd0100", static (ref MessagePackReader reader) => reader.ReadInteger<byte>()), StringComparison.Ordinal);
         Assert.Contains("System.UInt64", Fails("ff", static (ref MessagePackReader reader) => reader.ReadInteger<ulong>()), StringComparison.Ordinal);
-        Assert.Contains("String found where Integer is expected", Fails("a161", static (ref MessagePackReader reader) => reader.ReadInteger<int>()), StringComparison.Ordinal);
+        Assert.Contains(
+            "String found where Integer is expected",
+            Fails("a161", static (ref MessagePackReader reader) => reader.ReadInteger<int>()),
+            StringComparison.Ordinal);
         Assert.Contains("UTF-8", Fails("a1ff", static (ref MessagePackReader reader) => reader.ReadString()), StringComparison.Ordinal);
-        Assert.Contains("not a timestamp", Fails("d7ffee6b280000000000", static (ref MessagePackReader reader) => reader.ReadTimestamp()), StringComparison.Ordinal); // a thousand million nanoseconds
-        Assert.Contains("not a timestamp", Fails("d60500000000", static (ref MessagePackReader reader) => reader.ReadTimestamp()), StringComparison.Ordinal); // another extension
-        Assert.Contains("9999", Fails("c70cff000000007fffffffffffffff", static (ref MessagePackReader reader) => reader.ReadDateTime()), StringComparison.Ordinal);
+
+        // A thousand million nanoseconds.
+        Assert.Contains(
+            "not a timestamp",
+            Fails("d7ffee6b280000000000", static (ref MessagePackReader reader) => reader.ReadTimestamp()),
+            StringComparison.Ordinal);
+
+        // Another extension.
+        Assert.Contains("not a timestamp", Fails("d60500000000", static (ref MessagePackReader reader) => reader.ReadTimestamp()), StringComparison.Ordinal);
+        Assert.Contains(
+            "9999",
+            Fails("c70cff000000007fffffffffffffff", static (ref MessagePackReader reader) => reader.ReadDateTime()),
+            StringComparison.Ordinal);
         Assert.Throws<PayloadException>(() => Write(static (ref MessagePackWriter writer, string text) => writer.WriteString(text), "\ud800"));
 
         static string Fails<T>(string hex, ScalarReader<T> read) => Assert.Throws<PayloadException>(() => Read(Convert.FromHexString(hex), read)).Message;

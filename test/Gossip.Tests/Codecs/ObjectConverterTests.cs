@@ -129,8 +129,14 @@ public sealed class ObjectConverterTests
         Assert.Throws<PayloadException>(() => Codec.Deserialize<int>(new byte[] { 1, 2 })); // something follows
         Assert.Throws<PayloadException>(() => Codec.Deserialize<int[]>(Convert.FromHexString("91c0")));
         Assert.Throws<PayloadException>(() => Codec.Deserialize<Dictionary<string, int>>(Convert.FromHexString("81c001")));
-        Assert.Contains("why not", Assert.Throws<PayloadException>(() => Codec.Deserialize<Picky>(Convert.FromHexString("81a54576656e73" + "03"))).Message, StringComparison.Ordinal);
-        Assert.Contains("Register", Assert.Throws<PayloadException>(() => Codec.Encode(new ArrayBufferWriter<byte>(), new Pair(), contract: null)).Message, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(
+            "why not",
+            Assert.Throws<PayloadException>(() => Codec.Deserialize<Picky>(Convert.FromHexString("81a54576656e73" + "03"))).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "Register",
+            Assert.Throws<PayloadException>(() => Codec.Encode(new ArrayBufferWriter<byte>(), new Pair(), contract: null)).Message,
+            StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]
@@ -174,7 +180,8 @@ public sealed class ObjectConverterTests
     [Fact]
     public void Collections_work_without_runtime_code_generation()
     {
-        var contracts = new MessagePackContracts(CodecJson.Default.Options, ImmutableDictionary<Type, MessagePackConverter>.Empty, serializerOptions: null, MessagePackWriter.DefaultMaxDepth);
+        var contracts = new MessagePackContracts(
+            CodecJson.Default.Options, ImmutableDictionary<Type, MessagePackConverter>.Empty, serializerOptions: null, MessagePackWriter.DefaultMaxDepth);
         var element = new MessagePackSlot(contracts, typeof(Pair));
         var pairs = new[] { new Pair { X = 1 }, new Pair { Y = 2 } };
         Assert.Equal(pairs, Through(new BoxedSequenceConverterFactory().CreateConverter(CodecJson.Default.PairArray, element), pairs));
@@ -182,7 +189,8 @@ public sealed class ObjectConverterTests
         Dictionary<string, Pair> map = new() { ["a"] = pairs[0] };
         var key = new MessagePackSlot(contracts, typeof(string));
         Assert.Equal(map, Through(new BoxedMapConverterFactory().CreateConverter(CodecJson.Default.DictionaryStringPair, key, element), map));
-        Assert.Throws<PayloadException>(() => Through(new BoxedSequenceConverterFactory().CreateConverter(CodecJson.Default.ImmutableArrayPair, element), pairs.ToImmutableArray()));
+        Assert.Throws<PayloadException>(
+            () => Through(new BoxedSequenceConverterFactory().CreateConverter(CodecJson.Default.ImmutableArrayPair, element), pairs.ToImmutableArray()));
 
         static object Through(MessagePackConverter converter, object value)
         {

@@ -37,7 +37,8 @@ public sealed class PayloadShapeTests
         ["list without a setter"] = Arrives(new GetOnlyList { Items = { "a", "b" } }),
         ["derived types that are named"] = Arrives(new Drawing([new Circle("red", 1.5), new Square("blue", 2)])),
         ["root of a derived type"] = Arrives<Figure>(new Square("blue", 2)),
-        ["what only JSON knows"] = Arrives(new Loose(JsonNode.Parse("""{"a":[1,2.0]}"""), (Half)1.5, Int128.MaxValue) { Rest = new() { ["x"] = JsonElement.Parse("1") } }),
+        ["what only JSON knows"] = Arrives(
+            new Loose(JsonNode.Parse("""{"a":[1,2.0]}"""), (Half)1.5, Int128.MaxValue) { Rest = new() { ["x"] = JsonElement.Parse("1") } }),
     };
 
     [Theory]
@@ -75,7 +76,10 @@ public sealed class PayloadShapeTests
             types.Register<Animal>(200);
             types.Register(201, ShapeJson.Default.Zoo);
             var cat = new Cat { Name = "Tom", Lives = 7 };
-            Assert.Contains("[JsonDerivedType(typeof(Cat), \"Cat\")]", Assert.Throws<PayloadException>(() => types.Encode<Animal>(cat)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "[JsonDerivedType(typeof(Cat), \"Cat\")]",
+                Assert.Throws<PayloadException>(() => types.Encode<Animal>(cat)).Message,
+                StringComparison.Ordinal);
             Assert.Contains("Cat", Assert.Throws<PayloadException>(() => types.Encode(new Zoo([cat]))).Message, StringComparison.Ordinal);
             Assert.Equal("Tom", types.Decode<Animal>(types.Encode(new Animal { Name = "Tom" }).Payload).Name);
         }
@@ -163,8 +167,14 @@ public sealed class PayloadShapeTests
     {
         var types = new MessageTypeRegistry();
         Assert.Contains("Pair", Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, JsonCodec.Default)).Message, StringComparison.Ordinal);
-        Assert.Contains("Pair", Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, MessagePackCodec.Default)).Message, StringComparison.Ordinal);
-        Assert.Contains("protobuf", Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, ProtobufCodec.Default)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Pair",
+            Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, MessagePackCodec.Default)).Message,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "protobuf",
+            Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, ProtobufCodec.Default)).Message,
+            StringComparison.Ordinal);
         types.Register<Pair>(200);
         Assert.Contains("Pair", Assert.Throws<MessageTypeException>(() => types.DefaultCodec = ProtobufCodec.Default).Message, StringComparison.Ordinal);
         Assert.Same(MessagePackCodec.Default, types.DefaultCodec);
@@ -201,5 +211,8 @@ public sealed class PayloadShapeTests
     };
 
     private static IEnumerable<System.Reflection.FieldInfo> Fields(Type? type) => type is null ? [] :
-        type.GetFields(System.Reflection.BindingFlags.Instance | System.Reflection.BindingFlags.Public | System.Reflection.BindingFlags.NonPublic | System.Reflection.BindingFlags.DeclaredOnly).Concat(Fields(type.BaseType));
+        type.GetFields(
+            System.Reflection.BindingFlags.Instance | System.Reflection.BindingFlags.Public
+            | System.Reflection.BindingFlags.NonPublic | System.Reflection.BindingFlags.DeclaredOnly)
+            .Concat(Fields(type.BaseType));
 }

@@ -41,7 +41,10 @@ public sealed class ProtobufCodecTests
         ProtobufCodec.Default.Add<Struct>();
         Assert.Equal(Sample(), payload.Read<Struct>(ProtobufCodec.Default));
         Assert.Throws<PayloadException>(() => ProtobufCodec.Default.Decode<Struct>(new byte[] { 0x0a, 0x7f }, contract: null));
-        Assert.Contains("another codec", Assert.Throws<PayloadException>(() => MessagePayload.From("text", ProtobufCodec.Default)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "another codec",
+            Assert.Throws<PayloadException>(() => MessagePayload.From("text", ProtobufCodec.Default)).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +55,10 @@ public sealed class ProtobufCodecTests
         Assert.Equal(whole, MessagePayload.From(whole, ProtobufCodec.Default).Read<UninterpretedOption>(ProtobufCodec.Default));
 
         var partial = new UninterpretedOption { Name = { new UninterpretedOption.Types.NamePart { NamePart_ = "name" } } };
-        Assert.Contains("required", Assert.Throws<PayloadException>(() => ProtobufCodec.Default.Decode<UninterpretedOption>(partial.ToByteArray(), contract: null)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "required",
+            Assert.Throws<PayloadException>(() => ProtobufCodec.Default.Decode<UninterpretedOption>(partial.ToByteArray(), contract: null)).Message,
+            StringComparison.Ordinal);
         Assert.Throws<PayloadException>(() => MessagePayload.From(partial, ProtobufCodec.Default));
     }
 

@@ -14,7 +14,9 @@ internal static class Python
         var python = await Found.Value;
         Skipping.Unless(python is not null, "there is no python3 with the module msgpack (Debian: python3-msgpack)");
         var (code, output, error) = await StartAsync(python, script, input, cancellationToken);
-        return code == 0 ? output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) : throw new InvalidOperationException(error);
+        return code == 0
+            ? output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            : throw new InvalidOperationException(error);
     }
 
     private static async Task<string?> FindAsync()
@@ -37,6 +39,7 @@ internal static class Python
         return null;
     }
 
-    private static Task<(int ExitCode, string Output, string Errors)> StartAsync(string python, string script, string input, CancellationToken cancellationToken) =>
+    private static Task<(int ExitCode, string Output, string Errors)> StartAsync(
+        string python, string script, string input, CancellationToken cancellationToken) =>
         TestProcess.RunAsync(new ProcessStartInfo(python, ["-c", script]), input, Timeout.InfiniteTimeSpan, cancellationToken);
 }

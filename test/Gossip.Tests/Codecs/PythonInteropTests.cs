@@ -96,10 +96,14 @@ public sealed class PythonInteropTests
             """;
         const int Seed = 9;
         var random = new Random(Seed);
-        List<string> lines = [.. Enumerable.Range(0, 500).Select(_ => Convert.ToHexStringLower(MessagePackCodec.Default.Serialize(RandomValues.Next(random, 3))))];
+        List<string> lines =
+        [
+            .. Enumerable.Range(0, 500).Select(_ => Convert.ToHexStringLower(MessagePackCodec.Default.Serialize(RandomValues.Next(random, 3)))),
+        ];
         foreach (var size in (int[])[0, 1, 2, 3, 4, 8, 16, 17, 255, 256, 65535, 65536])
         {
-            lines.Add(Convert.ToHexStringLower(MessagePackBytes.Write(static (ref MessagePackWriter writer, int count) => writer.WriteExtension(42, new byte[count]), size)));
+            lines.Add(Convert.ToHexStringLower(
+                MessagePackBytes.Write(static (ref MessagePackWriter writer, int count) => writer.WriteExtension(42, new byte[count]), size)));
         }
 
         TestContext.Current.TestOutputHelper?.WriteLine($"seed {Seed}");

@@ -25,11 +25,15 @@ internal static class RandomValues
         (null, null) => true,
         (byte[] a, byte[] b) => a.AsSpan().SequenceEqual(b),
         (object?[] a, object?[] b) => a.Length == b.Length && a.Zip(b).All(static pair => AreEqual(pair.First, pair.Second)),
-        (Dictionary<string, object?> a, Dictionary<object, object?> b) => a.Count == b.Count && a.All(pair => b.TryGetValue(pair.Key, out var other) && AreEqual(pair.Value, other)),
+        (Dictionary<string, object?> a, Dictionary<object, object?> b) =>
+            a.Count == b.Count && a.All(pair => b.TryGetValue(pair.Key, out var other) && AreEqual(pair.Value, other)),
         _ => Equals(left, right),
     };
 
-    private static string Text(Random random) => string.Concat(Enumerable.Range(0, random.Next(MaxText)).Select(_ => char.ConvertFromUtf32(random.Next(4) == 0 ? 0x1F600 + random.Next(50) : 0x20 + random.Next(0x500))));
+    private static string Text(Random random) =>
+        string.Concat(
+            Enumerable.Range(0, random.Next(MaxText))
+                .Select(_ => char.ConvertFromUtf32(random.Next(4) == 0 ? 0x1F600 + random.Next(50) : 0x20 + random.Next(0x500))));
 
     private static byte[] Bytes(Random random)
     {

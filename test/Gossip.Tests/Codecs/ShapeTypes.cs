@@ -14,7 +14,9 @@ internal sealed record OwnedJob(string Name, NodeInstance Owner);
 
 internal sealed record Facts(string Name, MetadataValue Value, Dictionary<NodeId, MetadataValue>? More = null)
 {
-    public bool Equals(Facts? other) => other is not null && Name == other.Name && Value == other.Value && (More ?? []).OrderBy(pair => pair.Key).SequenceEqual((other.More ?? []).OrderBy(pair => pair.Key));
+    public bool Equals(Facts? other) =>
+        other is not null && Name == other.Name && Value == other.Value
+        && (More ?? []).OrderBy(pair => pair.Key).SequenceEqual((other.More ?? []).OrderBy(pair => pair.Key));
 
     public override int GetHashCode() => Value.GetHashCode();
 }

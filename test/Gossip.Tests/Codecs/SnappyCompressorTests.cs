@@ -9,7 +9,10 @@ public sealed class SnappyCompressorTests
 {
     private const int NoiseSize = 100_000; // more than one fragment of the format, which has 64 KiB
 
-    /// <summary>The hashes are those of the blocks that the release wrote. Should a new version of the library write other bytes, check that the release reads them before you change a hash.</summary>
+    /// <summary>
+    /// The hashes are those of the blocks that the release wrote.
+    /// Should a new version of the library write other bytes, check that the release reads them before you change a hash.
+    /// </summary>
     [Theory]
     [InlineData("text", "e01f4686b02ee139a2ae321b3aa6f8fbeb93fdc4293081759634cce5d3568433")]
     [InlineData("zeros", "b995d5a62cb455bc77dd29841a00e67673bbadba84e5221e4225b6604d22866d")]

@@ -32,7 +32,10 @@ public sealed class UntrustedPayloadsTests
     {
         var payload = Wrap(Enumerable.Repeat(new[] { empty }, Large));
         var before = GC.GetAllocatedBytesForCurrentThread();
-        Assert.Contains("MiB", Assert.Throws<PayloadException>(() => MessagePackCodec.Default.Deserialize<List<Dictionary<string, int>>>(payload)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "MiB",
+            Assert.Throws<PayloadException>(() => MessagePackCodec.Default.Deserialize<List<Dictionary<string, int>>>(payload)).Message,
+            StringComparison.Ordinal);
         Assert.Throws<PayloadException>(() => MessagePackCodec.Default.Deserialize<object>(payload));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Large);
     }
@@ -55,7 +58,9 @@ public sealed class UntrustedPayloadsTests
         Assert.All(keys, static key => Assert.Equal(0, key.GetHashCode()));
         var payload = MessagePackCodec.Default.Serialize(keys);
         Assert.Equal(Keys, MessagePackCodec.Default.Deserialize<HashSet<long>>(payload).Count);
-        var map = MessagePackCodec.Default.Serialize(keys.Select(static key => KeyValuePair.Create(key, 1)).ToDictionary(EqualityComparer<long>.Create(static (x, y) => x == y, static key => (int)key)));
+        var map = MessagePackCodec.Default.Serialize(
+            keys.Select(static key => KeyValuePair.Create(key, 1))
+                .ToDictionary(EqualityComparer<long>.Create(static (x, y) => x == y, static key => (int)key)));
         Assert.Equal(Keys, MessagePackCodec.Default.Deserialize<Dictionary<long, int>>(map).Count);
         Assert.Equal(Keys, ((Dictionary<object, object?>)MessagePackCodec.Default.Deserialize<object>(map)).Count);
     }
@@ -64,7 +69,10 @@ public sealed class UntrustedPayloadsTests
     public void Other_keys_are_refused_when_too_many_share_a_hash_code()
     {
         TimeSpan[] aimed = [.. Enumerable.Range(0, Keys).Select(static i => new TimeSpan(((long)i << 32) | (uint)i))];
-        Assert.Contains("hash code", Assert.Throws<PayloadException>(() => MessagePackCodec.Default.Deserialize<HashSet<TimeSpan>>(MessagePackCodec.Default.Serialize(aimed))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "hash code",
+            Assert.Throws<PayloadException>(() => MessagePackCodec.Default.Deserialize<HashSet<TimeSpan>>(MessagePackCodec.Default.Serialize(aimed))).Message,
+            StringComparison.Ordinal);
         TimeSpan[] honest = [.. Enumerable.Range(0, Keys).Select(static i => new TimeSpan(i))];
         var set = MessagePackCodec.Default.Deserialize<HashSet<TimeSpan>>(MessagePackCodec.Default.Serialize(honest));
         Assert.All(honest, each => Assert.Contains(each, set));

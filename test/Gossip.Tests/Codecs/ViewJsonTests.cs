@@ -22,7 +22,11 @@ public sealed partial class ViewJsonTests
             Tags = ["web"],
         };
         var view = new ClusterView(2, member, ImmutableArray.Create(member));
-        foreach (var json in (string[])[JsonSerializer.Serialize(view, JsonSerializerOptions.Web), JsonSerializer.Serialize(view, ViewJson.Default.ClusterView)])
+        foreach (var json in (string[])
+        [
+            JsonSerializer.Serialize(view, JsonSerializerOptions.Web),
+            JsonSerializer.Serialize(view, ViewJson.Default.ClusterView),
+        ])
         {
             var read = Assert.Single(JsonElement.Parse(json).GetProperty("members").EnumerateArray());
             Assert.Equal("0000000000000000000000000000000a", read.GetProperty("id").GetString());

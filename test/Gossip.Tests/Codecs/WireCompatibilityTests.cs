@@ -52,5 +52,6 @@ public sealed class WireCompatibilityTests
         Assert.Equal(new WithTuple(default), Read<WithTuple>("WithTuple", JsonCodec.Default));
     }
 
-    private static T Read<T>(string name, IMessageCodec codec) => codec.Decode(FirstVersionBytes.Of(name, codec), (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T)));
+    private static T Read<T>(string name, IMessageCodec codec) =>
+        codec.Decode(FirstVersionBytes.Of(name, codec), (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T)));
 }

@@ -309,7 +309,8 @@ public sealed class MixedClusterTests
     private static async Task SubscribeAsClientAsync(LocalCluster cluster, string key, ReleasedNode member)
     {
         ConcurrentQueue<string> heard = [];
-        await using var client = await GossipNode.StartAsync(Options(cluster, key, member.Address, static options => options.Client = true), cancellationToken: Token);
+        await using var client = await GossipNode.StartAsync(
+            Options(cluster, key, member.Address, static options => options.Client = true), cancellationToken: Token);
         foreach (var pattern in new[] { "client.*", "client.second.>", "client.third.>" })
         {
             await client.Topics.SubscribeAsync<Note>(pattern, (note, _, _) => Hear(heard, note), cancellationToken: Token);
@@ -324,7 +325,8 @@ public sealed class MixedClusterTests
 
         var patient = new SubscribeOptions { Timeout = TimeSpan.FromMinutes(1) };
         var padding = new string('x', 240); // so that the bytes exceed a page before the member's number of subscriptions is used up
-        await Task.WhenAll(Enumerable.Range(0, 300).Select(i => client.Topics.SubscribeAsync<Note>($"many.{i}.{padding}", (note, _, _) => Hear(heard, note), patient, Token)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 300).Select(i => client.Topics.SubscribeAsync<Note>($"many.{i}.{padding}", (note, _, _) => Hear(heard, note), patient, Token)));
         Assert.Equal("True", await member.DoAsync($"publish many.299.{padding} covered"));
         Assert.Contains("covered", heard);
     }
@@ -334,7 +336,8 @@ public sealed class MixedClusterTests
     {
         ConcurrentQueue<string> heard = [];
         var patient = new SubscribeOptions { Timeout = TimeSpan.FromMinutes(1) };
-        await Task.WhenAll(Enumerable.Range(0, 3000).Select(i => subscriber.Topics.SubscribeAsync<Note>($"many.{i}", (note, _, _) => Hear(heard, note), patient, Token)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 3000).Select(i => subscriber.Topics.SubscribeAsync<Note>($"many.{i}", (note, _, _) => Hear(heard, note), patient, Token)));
         Assert.Equal("True", await present.DoAsync("publish many.2999 present"));
         Assert.Equal(["present"], heard);
 
@@ -350,7 +353,9 @@ public sealed class MixedClusterTests
 
         var sent = await ours[1].Messages.SendAsync(Target.Clients, new Note("to-clients"), new SendOptions { Timeout = Awaiting.Silence }, Token);
         Assert.Equal([client.Id], sent.Targets.Where(static target => target.Succeeded).Select(static target => target.Target.Id));
-        Assert.Equal(released.Select(static node => node.Id).Order(), sent.Targets.Where(static target => target.Outcome == SendOutcome.NoHandler).Select(static target => target.Target.Id));
+        Assert.Equal(
+            released.Select(static node => node.Id).Order(),
+            sent.Targets.Where(static target => target.Outcome == SendOutcome.NoHandler).Select(static target => target.Target.Id));
         Assert.Equal("to-clients", await client.DoAsync("heard"));
     }
 
@@ -364,7 +369,8 @@ public sealed class MixedClusterTests
 
         foreach (var node in ours)
         {
-            await Awaiting.UntilAsync(() => node.View.InState(MemberState.Alive).Select(member => $"{member.Id}:{string.Join(',', member.Tags)}").Order().SequenceEqual(all.Order()));
+            await Awaiting.UntilAsync(
+                () => node.View.InState(MemberState.Alive).Select(member => $"{member.Id}:{string.Join(',', member.Tags)}").Order().SequenceEqual(all.Order()));
         }
     }
 
@@ -376,13 +382,16 @@ public sealed class MixedClusterTests
         await released.DoAsync($"send {OurTag} back-by-tag");
         await Awaiting.UntilAsync(() => heard.Count(text => text == "back-by-tag") == ours.Length);
 
-        Assert.Equal("released: how?", (await ours[1].Messages.RequestAsync<Question, Answer>(released.Id, new Question("how?"), cancellationToken: Token)).Text);
+        Assert.Equal(
+            "released: how?",
+            (await ours[1].Messages.RequestAsync<Question, Answer>(released.Id, new Question("how?"), cancellationToken: Token)).Text);
         Assert.Equal("ours:-how?", await released.DoAsync($"ask {ours[1].Id} how?"));
 
         Assert.True((await ours[1].Topics.PublishAsync("news.today", new Note("published"), cancellationToken: Token)).Succeeded);
         Assert.Contains("published", await released.DoAsync("heard"), StringComparison.Ordinal);
         var unregistered = await ours[1].Topics.PublishAsync("news.today", "text", Token); // reaches the released subscription, which wants a Note
-        Assert.Contains($"type {MessageTypeNumber.Unregistered}", unregistered.Targets.Single(target => target.Target.Id == released.Id).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"type {MessageTypeNumber.Unregistered}", unregistered.Targets.Single(target => target.Target.Id == released.Id).Error, StringComparison.Ordinal);
         Assert.Equal("True", await released.DoAsync("publish news.today back-published"));
         await Awaiting.UntilAsync(() => heard.Contains("back-published"));
     }
@@ -407,7 +416,9 @@ public sealed class MixedClusterTests
         var waiting = CoordinationNodes.LockAsync(ours[1]);
         await first.ReleaseAsync();
         Assert.True((await waiting).Token > first.Token);
-        Assert.Subset(ours.Select(static node => node.Id).ToHashSet(), (await ours[0].GetCoordinationStatusAsync(Token))!.Acceptors.Select(static voter => voter.Node).ToHashSet());
+        Assert.Subset(
+            ours.Select(static node => node.Id).ToHashSet(),
+            (await ours[0].GetCoordinationStatusAsync(Token))!.Acceptors.Select(static voter => voter.Node).ToHashSet());
         Assert.Equal("gossip.coordination ours released", await released.DoAsync("keys"));
         Assert.Equal("cleared", await released.DoAsync("clear"));
         await Awaiting.UntilAsync(async () => await released.DoAsync("keys") == "gossip.coordination");

@@ -4,7 +4,9 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>The build holds the code against <c>PublicAPI.Shipped.txt</c>. This holds those files against a release, so that deleting a line hides no break.</summary>
+/// <summary>
+/// The build holds the code against <c>PublicAPI.Shipped.txt</c>. This holds those files against a release, so that deleting a line hides no break.
+/// </summary>
 [Long]
 public sealed class ReleasedApiTests
 {
@@ -22,8 +24,12 @@ public sealed class ReleasedApiTests
         var (exitCode, released, errors) = await TestProcess.RunAsync(
             new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "grep", "-h", "", commit, "--", "src/*/PublicAPI.*.txt"]));
         Skipping.Unless(exitCode == 0, $"Clone the repository with its history. {errors}");
-        var lines = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "src"), "PublicAPI.*.txt", SearchOption.AllDirectories).SelectMany(File.ReadLines).ToHashSet();
+        var lines = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "src"), "PublicAPI.*.txt", SearchOption.AllDirectories)
+            .SelectMany(File.ReadLines)
+            .ToHashSet();
 
-        Assert.DoesNotContain(released.Split('\n', StringSplitOptions.RemoveEmptyEntries), member => !lines.Contains(member) || lines.Contains($"*REMOVED*{member}"));
+        Assert.DoesNotContain(
+            released.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            member => !lines.Contains(member) || lines.Contains($"*REMOVED*{member}"));
     }
 }

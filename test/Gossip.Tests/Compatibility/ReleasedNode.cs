@@ -11,11 +11,14 @@ internal sealed class ReleasedNode : IAsyncDisposable
 
     public string Address { get; private set; } = "";
 
-    public static Task<ReleasedNode> StartAsync(string assembly, string cluster, string key, params string[] seeds) => RunAsync([assembly, "node", cluster, key, .. seeds]);
+    public static Task<ReleasedNode> StartAsync(string assembly, string cluster, string key, params string[] seeds) =>
+        RunAsync([assembly, "node", cluster, key, .. seeds]);
 
-    public static Task<ReleasedNode> StartClientAsync(string assembly, string cluster, string key, string seed) => RunAsync([assembly, "client", cluster, key, seed]);
+    public static Task<ReleasedNode> StartClientAsync(string assembly, string cluster, string key, string seed) =>
+        RunAsync([assembly, "client", cluster, key, seed]);
 
-    public static Task<ReleasedNode> StartInZoneAsync(string assembly, string cluster, string zone, params string[] seeds) => RunAsync([assembly, "zoned", cluster, zone, .. seeds]);
+    public static Task<ReleasedNode> StartInZoneAsync(string assembly, string cluster, string zone, params string[] seeds) =>
+        RunAsync([assembly, "zoned", cluster, zone, .. seeds]);
 
     public static Task<ReleasedNode> StartPodAsync(string assembly, string cluster, string list) => RunAsync([assembly, "pod", cluster, list]);
 

@@ -11,27 +11,44 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>Packets recorded from version 0.1 (see test/Gossip.Compatibility) have the same meaning as those that this version writes from the same inputs.</summary>
+/// <summary>
+/// Packets recorded from version 0.1 (see test/Gossip.Compatibility) have the same meaning as those that this version writes from the same inputs.
+/// </summary>
 public sealed class ReleasedPacketTests
 {
-    private static readonly ILookup<string, (string Name, byte[] Bytes)> Released = RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", "packets.txt")
+    private static readonly ILookup<string, (string Name, byte[] Bytes)> Released = RepositoryFile.Read(
+        "test", "Gossip.Tests", "Compatibility", "Released", "packets.txt")
         .Split('\n', StringSplitOptions.RemoveEmptyEntries)
         .Select(static line => line.Split(' '))
         .ToLookup(static line => line[0], static line => (line[1], Convert.FromHexString(line[2])));
 
     private static readonly PayloadFormats Formats = new(new MessageTypeRegistry(), new PayloadCompression(new MessagingOptions()));
-    private static readonly PartStore NoParts = new(new SizeLimit(PartFormat.PartSize, nameof(MessagingOptions.MaxMessageBytes)), PartFormat.PartSize, TimeProvider.System);
+    private static readonly PartStore NoParts = new(
+        new SizeLimit(PartFormat.PartSize, nameof(MessagingOptions.MaxMessageBytes)), PartFormat.PartSize, TimeProvider.System);
     private static readonly ValueFormat Values = new(TableFormat.Instance);
 
     public static TheoryData<string> Control => [.. Released["Control"].Select(packet => packet.Name)];
 
-    public static TheoryData<string, string> Others => [.. from @group in new[] { "Data", "Agreement", "Streams" } from packet in Released[@group] select (@group, packet.Name)];
+    public static TheoryData<string, string> Others =>
+        [.. from @group in new[] { "Data", "Agreement", "Streams" } from packet in Released[@group] select (@group, packet.Name)];
 
     [Fact]
     public void Recorded_packets_cover_every_released_kind_of_message()
     {
-        var kinds = Released["Control"].Concat(Released["Data"]).Concat(Released["Agreement"]).Concat(Released["Streams"]).Select(packet => TestPacket.Messages(packet.Bytes)[0].Kind);
-        Assert.Equal(Enum.GetValues<MessageKind>().Except([MessageKind.None, MessageKind.Event, MessageKind.Lane, MessageKind.Skipped, MessageKind.Datagram, MessageKind.TableMark, MessageKind.TableCall]).Where(kind => kind <= LastReleased).Order(), kinds.Distinct().Order());
+        var kinds = Released["Control"].Concat(Released["Data"])
+            .Concat(Released["Agreement"])
+            .Concat(Released["Streams"])
+            .Select(packet => TestPacket.Messages(packet.Bytes)[0].Kind);
+        Assert.Equal(
+            Enum.GetValues<MessageKind>()
+                .Except(
+                    [
+                        MessageKind.None, MessageKind.Event, MessageKind.Lane, MessageKind.Skipped,
+                        MessageKind.Datagram, MessageKind.TableMark, MessageKind.TableCall,
+                    ])
+                .Where(kind => kind <= LastReleased)
+                .Order(),
+            kinds.Distinct().Order());
     }
 
     [Theory]
@@ -59,9 +76,18 @@ public sealed class ReleasedPacketTests
     public void Released_acceptor_messages_and_records_read_like_current_ones()
     {
         var format = new AgreementFormat(Values);
-        Compare(AgreementFormatTests.AllRequests().Where(request => request is not RemoveVoter).Select(AgreementFormat.Encode), "AllRequests", bytes => format.TryRead(bytes, out AcceptorRequest request) ? AgreementFormat.Encode(request) : []);
-        Compare(AgreementFormatTests.AllReplies().Select(AgreementFormat.Encode), "AllReplies", bytes => format.TryRead(bytes, out AcceptorReply reply) ? AgreementFormat.Encode(reply) : []);
-        Compare(AgreementFormatTests.AllRecords().Select(RecordFormat.Encode), "AllRecords", bytes => new RecordFormat(Values).TryRead(bytes, out var record) ? RecordFormat.Encode(record) : []);
+        Compare(
+            AgreementFormatTests.AllRequests().Where(request => request is not RemoveVoter).Select(AgreementFormat.Encode),
+            "AllRequests",
+            bytes => format.TryRead(bytes, out AcceptorRequest request) ? AgreementFormat.Encode(request) : []);
+        Compare(
+            AgreementFormatTests.AllReplies().Select(AgreementFormat.Encode),
+            "AllReplies",
+            bytes => format.TryRead(bytes, out AcceptorReply reply) ? AgreementFormat.Encode(reply) : []);
+        Compare(
+            AgreementFormatTests.AllRecords().Select(RecordFormat.Encode),
+            "AllRecords",
+            bytes => new RecordFormat(Values).TryRead(bytes, out var record) ? RecordFormat.Encode(record) : []);
     }
 
     /// <summary>The last kind that the released version has. Of the kinds before it, only <see cref="MessageKind.Event"/> is newer.</summary>
@@ -85,11 +111,17 @@ public sealed class ReleasedPacketTests
         {
             case MessageKind.Envelope:
                 Assert.True(Envelope.TryReadLong(body, out var envelope));
-                return string.Create(CultureInfo.InvariantCulture, $"{envelope.Address} {envelope.Mode} {envelope.Type} {envelope.Codec} {envelope.Compression} {envelope.Created:O} {envelope.Timeout} {envelope.Parts} {Text(envelope.Headers.Read())} {Convert.ToHexString(envelope.Payload)}");
+                return string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{envelope.Address} {envelope.Mode} {envelope.Type} {envelope.Codec} {envelope.Compression} {envelope.Created:O} {envelope.Timeout} "
+                    + $"{envelope.Parts} {Text(envelope.Headers.Read())} {Convert.ToHexString(envelope.Payload)}");
             case MessageKind.Receipt or MessageKind.Reply:
                 Assert.True(AnswerFields.TryRead(body, out var fields));
                 var answer = fields.ToAnswer(kind, GoldenPackets.A, NoParts, Formats);
-                return string.Create(CultureInfo.InvariantCulture, $"{fields.Address} {fields.Count} {answer.Outcome} {answer.Error} {answer.ErrorType} {answer.Reply.Kind} {Convert.ToHexString(answer.Reply.Encoded.Span)}");
+                return string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{fields.Address} {fields.Count} {answer.Outcome} {answer.Error} {answer.ErrorType} {answer.Reply.Kind} "
+                    + $"{Convert.ToHexString(answer.Reply.Encoded.Span)}");
             case MessageKind.Cancel:
                 Assert.True(DeliveryAddress.TryRead(body, out var address));
                 return $"{address}";

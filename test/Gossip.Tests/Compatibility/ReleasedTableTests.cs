@@ -88,7 +88,12 @@ public sealed class ReleasedTableTests : IAsyncDisposable
 
         public Stored(string scenario)
         {
-            _lines = [.. RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", scenario + ".txt").Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split(' ', 2))];
+            _lines =
+            [
+                .. RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", scenario + ".txt")
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                    .Select(static line => line.Split(' ', 2)),
+            ];
             var table = Of("table").Single().Split(' ');
             (Table, Version) = ($"{table[0]} {table[1]}", $"{table[2]} {table[3]}");
         }

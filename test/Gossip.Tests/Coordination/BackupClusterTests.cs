@@ -53,7 +53,9 @@ public sealed class BackupClusterTests
 
         await using var held = await nodes[1].Locks.AcquireAsync("job", Token);
         Assert.True(held.Token > backup.Version);
-        Assert.Equal([1, GossipStore.MaxValueSize, GossipStore.MaxValueSize], (await nodes[2].Store.ListAsync(cancellationToken: Token)).Select(static entry => entry.Value.Size));
+        Assert.Equal(
+            [1, GossipStore.MaxValueSize, GossipStore.MaxValueSize],
+            (await nodes[2].Store.ListAsync(cancellationToken: Token)).Select(static entry => entry.Value.Size));
     }
 
     [Fact]

@@ -24,7 +24,10 @@ public sealed class BackupFormatTests
         StorePage[] pages =
         [
             new(1000, TimeSpan.FromMinutes(1), [new StoredEntry("app/color", PayloadKind.Text, "blue"u8.ToArray(), 7)]),
-            new(1000, TimeSpan.FromMinutes(1), [new StoredEntry("app/session", PayloadKind.Bytes, new byte[] { 1, 2, 3 }, 8) { Expires = TimeSpan.FromMinutes(2) }]),
+            new(
+                1000,
+                TimeSpan.FromMinutes(1),
+                [new StoredEntry("app/session", PayloadKind.Bytes, new byte[] { 1, 2, 3 }, 8) { Expires = TimeSpan.FromMinutes(2) }]),
         ];
 
         Assert.Equal(Described, await writer.WriteAsync(pages.ToAsyncEnumerable(), "app/", Described.Time));
@@ -60,7 +63,10 @@ public sealed class BackupFormatTests
         var headerEnd = BackupFormat.Signature.Length + LogFrame.HeaderSize + Header().Length;
         var blockEnd = headerEnd + LogFrame.HeaderSize + Block(Entry("a")).Length;
 
-        Assert.Contains("its checksum", (await AssertRefusedAsync([.. one[..headerEnd], .. other[headerEnd..blockEnd], .. one[blockEnd..]])).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "its checksum",
+            (await AssertRefusedAsync([.. one[..headerEnd], .. other[headerEnd..blockEnd], .. one[blockEnd..]])).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -96,7 +102,8 @@ public sealed class BackupFormatTests
         Fuzz.Run("backup", [Golden], fixedBound: BackupFormat.MaxFrameBytes + (64 * 1024), boundPerByte: 64, input => Read(input.ToArray()), rounds);
 
         // A stream in memory completes at once. The exception is not thrown again, which would take most of the time.
-        static void Read(byte[] file) => Assert.True(VerifyAsync(file) is { IsCompletedSuccessfully: true } or { Exception.InnerException: StoreBackupException });
+        static void Read(byte[] file) =>
+            Assert.True(VerifyAsync(file) is { IsCompletedSuccessfully: true } or { Exception.InnerException: StoreBackupException });
     }
 
     internal static byte[] Header(long version = 1, string prefix = "") => WireEncoding.Encode(new BackupHeader(1, version, 1, prefix), BackupHeader.Write);

@@ -19,7 +19,9 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
         var copy = (CoordinationState)read;
         Assert.Equal(bytes.ToArray(), copy.Save().ToArray());
         Assert.Equal((State.Locks.Bytes, State.Store.Bytes, State.Store.Log.Bytes), (copy.Locks.Bytes, copy.Store.Bytes, copy.Store.Log.Bytes));
-        Assert.Equal(State.Locks.Grants.Select(static grant => grant with { HasWaited = false }).ToList(), copy.Locks.Grants.Select(static grant => grant with { HasWaited = false }).ToList());
+        Assert.Equal(
+            State.Locks.Grants.Select(static grant => grant with { HasWaited = false }).ToList(),
+            copy.Locks.Grants.Select(static grant => grant with { HasWaited = false }).ToList());
         Assert.Equal(State.Locks.Watching, copy.Locks.Watching);
         foreach (var lease in State.Locks.Leases.Keys)
         {
@@ -115,7 +117,9 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
         new SetWatching(7, Watches: true),
         new RequestLock(7, 3, "name", new LockTerms(4, IsShared: true), Waits: true),
         new ReleaseLock(7, 3, Node(2).Id),
-        new WriteStore([new(StoreConditionKind.Version, "a", 5)], [new SetEntry("a", PayloadKind.Json, new byte[] { 1 }, TimeSpan.FromSeconds(1), 9), new DeleteEntry("b"), new AddToEntry("c", -4)]),
+        new WriteStore(
+            [new(StoreConditionKind.Version, "a", 5)],
+            [new SetEntry("a", PayloadKind.Json, new byte[] { 1 }, TimeSpan.FromSeconds(1), 9), new DeleteEntry("b"), new AddToEntry("c", -4)]),
         new AdvanceTime([1, 2], TimeSpan.FromMinutes(3), EndsPause: true),
     ];
 

@@ -93,7 +93,8 @@ public sealed class CoordinationHostingTests
 
         await table.Agreement.ChangeAsync(TableFormat.Encode(new ClearTable()), TimeSpan.FromMinutes(1), Token);
 
-        await Awaiting.UntilAsync(async () => await table.Client.ReadHiddenRowAsync(Token) is { } found && CoordinationRow.Read(found.Span)!.HistoryId == row.HistoryId);
+        await Awaiting.UntilAsync(
+            async () => await table.Client.ReadHiddenRowAsync(Token) is { } found && CoordinationRow.Read(found.Span)!.HistoryId == row.HistoryId);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(await nodes.StartClientAsync(), "color"));
     }
 

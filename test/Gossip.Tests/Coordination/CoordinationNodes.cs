@@ -22,7 +22,8 @@ internal static class CoordinationNodes
         foreach (var node in nodes.Nodes)
         {
             await Awaiting.UntilAsync(async () =>
-                (await node.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter is { State: TableAcceptorState.Serving, IsDurable: not null }) == Voters);
+                (await node.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter is { State: TableAcceptorState.Serving, IsDurable: not null })
+                == Voters);
         }
     });
 
@@ -39,7 +40,8 @@ internal static class CoordinationNodes
     public static Task<GossipNode> StartVoterAsync(this LocalCluster nodes, int index, bool isDurable) =>
         nodes.AddAsync(options => options.Table = new TableOptions { InitialNodes = Voters, DataDirectory = isDurable ? nodes.DirectoryOf(index) : null });
 
-    public static Task<GossipNode> StartClientAsync(this LocalCluster nodes) => nodes.AddAsync(options => (options.Client, options.Table) = (true, new TableOptions()));
+    public static Task<GossipNode> StartClientAsync(this LocalCluster nodes) =>
+        nodes.AddAsync(options => (options.Client, options.Table) = (true, new TableOptions()));
 
     public static async Task<CoordinationResult> SetAsync(GossipNode node, string key, string value) =>
         await node.Coordination.WriteAsync(new WriteStore([], [new SetEntry(key, PayloadKind.Text, Encoding.UTF8.GetBytes(value))]), Token);
@@ -55,7 +57,9 @@ internal static class CoordinationNodes
         {
             foreach (var node in nodes.Nodes)
             {
-                coordinator = node.CoordinationOrNull?.Host is { } host && await host.Agreement.Pump.InvokeAsync(static (engine, _) => engine.IsLeading, Token) ? node : coordinator;
+                coordinator = node.CoordinationOrNull?.Host is { } host && await host.Agreement.Pump.InvokeAsync(static (engine, _) => engine.IsLeading, Token)
+                    ? node
+                    : coordinator;
             }
 
             return coordinator is not null;

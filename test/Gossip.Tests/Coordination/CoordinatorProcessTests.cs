@@ -40,12 +40,15 @@ public sealed class CoordinatorProcessTests : IAsyncDisposable
         }
 
         var seed = LocalCluster.Address(cluster.Nodes.First());
-        _voters.AddRange(Enumerable.Range(0, Voters).Select(voter => ChildTest.Start(typeof(CoordinatorProcessTests), nameof(Voter), (Setting, string.Join('|', cluster.Name, seed, PathOf(voter))))));
+        _voters.AddRange(Enumerable.Range(0, Voters)
+            .Select(voter => ChildTest.Start(typeof(CoordinatorProcessTests), nameof(Voter), (Setting, string.Join('|', cluster.Name, seed, PathOf(voter))))));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Token);
         var users = Task.WhenAll(cluster.Nodes.Select(node => UseAsync(node, end.Token)));
 
         await ProgressAsync();
-        await Awaiting.UntilAsync(async () => await cluster.Nodes.First().GetCoordinationStatusAsync(Token) is { Diagnosis: "", Acceptors.Length: Voters }); // it may begin with one voter
+
+        // It may begin with one voter.
+        await Awaiting.UntilAsync(async () => await cluster.Nodes.First().GetCoordinationStatusAsync(Token) is { Diagnosis: "", Acceptors.Length: Voters });
         var victim = await CoordinatorAsync();
         _voters[victim].Signal(signal);
         await ProgressAsync();
@@ -72,7 +75,13 @@ public sealed class CoordinatorProcessTests : IAsyncDisposable
             throw new InvalidOperationException($"{Setting} is not set.");
         }
 
-        var options = new GossipOptions { ClusterName = cluster, BindAddress = LocalCluster.AnyPort, Profile = GossipProfile.Local, Table = new TableOptions { InitialNodes = Voters } };
+        var options = new GossipOptions
+        {
+            ClusterName = cluster,
+            BindAddress = LocalCluster.AnyPort,
+            Profile = GossipProfile.Local,
+            Table = new TableOptions { InitialNodes = Voters },
+        };
         options.Seeds.Add(seed);
         await using var node = await GossipNode.StartAsync(options, cancellationToken: Token);
         while (true)

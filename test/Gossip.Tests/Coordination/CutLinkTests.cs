@@ -39,7 +39,8 @@ public sealed class CutLinkTests
 
         holder.Kill();
 
-        Assert.True(world.Run(TimeSpan.FromSeconds(leaseSeconds + 2), () => next.Updates.Count(static update => update.News.Kind == LockUpdateKind.Granted) == 2));
+        Assert.True(
+            world.Run(TimeSpan.FromSeconds(leaseSeconds + 2), () => next.Updates.Count(static update => update.News.Kind == LockUpdateKind.Granted) == 2));
     });
 
     /// <summary>An older write that is still unanswered keeps the voters from forgetting the request. Opening a lease ends the node's other ones.</summary>
@@ -74,7 +75,8 @@ public sealed class CutLinkTests
     private static CoordinationWorld CreateWithCut((int One, int Other) link, int leaseSeconds, double writePauseSeconds = 0.2)
     {
         var seed = (ulong)((link.One * NodeCount) + link.Other);
-        var world = new CoordinationWorld(new CoordinationSetup { Seed = seed, Nodes = NodeCount, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = true });
+        var world = new CoordinationWorld(
+            new CoordinationSetup { Seed = seed, Nodes = NodeCount, Users = 0, LeaseTime = TimeSpan.FromSeconds(leaseSeconds), IsDurable = true });
         world.Start();
         Assert.True(world.Run(TimeSpan.FromMinutes(1), () => world.Nodes.TrueForAll(static node => !node.Engine.HistoryId.IsNone)));
         world.Nodes.ForEach(static node => Request(node, $"{node.Index}"));

@@ -45,7 +45,9 @@ public sealed class GossipLocksTests
 
         Assert.Null(await _ann.Locks.TryAcquireAsync("book", cancellationToken: Token));
         Assert.Null(await _ann.Locks.TryAcquireAsync("pool", options: pool, cancellationToken: Token));
-        Assert.Equal(["book True", "book True", "pool False", "pool False"], (await _ann.Locks.ListAsync(cancellationToken: Token)).Select(static holder => $"{holder.Name} {holder.IsShared}"));
+        Assert.Equal(
+            ["book True", "book True", "pool False", "pool False"],
+            (await _ann.Locks.ListAsync(cancellationToken: Token)).Select(static holder => $"{holder.Name} {holder.IsShared}"));
         await Assert.ThrowsAsync<LockTermsException>(() => _ann.Locks.AcquireAsync("pool", cancellationToken: Token));
     }
 
@@ -65,7 +67,11 @@ public sealed class GossipLocksTests
     {
         var (ann, bob) = (new Work(), new Work());
         using var stop = new CancellationTokenSource();
-        var elections = new[] { _ann.Locks.LeadAsync("job", ann.RunAsync, cancellationToken: stop.Token), _bob.Locks.LeadAsync("job", bob.RunAsync, cancellationToken: stop.Token) };
+        var elections = new[]
+        {
+            _ann.Locks.LeadAsync("job", ann.RunAsync, cancellationToken: stop.Token),
+            _bob.Locks.LeadAsync("job", bob.RunAsync, cancellationToken: stop.Token),
+        };
         await ann.BeganAsync(1);
 
         _ann.Node.End();

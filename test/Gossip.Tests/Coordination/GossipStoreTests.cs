@@ -147,7 +147,8 @@ public sealed class GossipStoreTests
         await _ann.Store.SetAsync("to", "full", cancellationToken: Token);
         Assert.False(await _ann.Store.CommitAsync(changes => changes.IfAbsent("to").Set("to", from!.Value).Delete("from"), Token));
         Assert.Equal(["from tea", "to full"], await ListAsync());
-        Assert.True(await _ann.Store.CommitAsync(changes => changes.IfVersion("from", from!.Version).Set("to", from.Value).Delete("from").Increment("moves", 1), Token));
+        Assert.True(await _ann.Store.CommitAsync(
+            changes => changes.IfVersion("from", from!.Version).Set("to", from.Value).Delete("from").Increment("moves", 1), Token));
         Assert.Equal(["moves 1", "to tea"], await ListAsync());
         await Assert.ThrowsAsync<ArgumentException>(() => _ann.Store.CommitAsync(static twice => twice.Delete("a").Delete("a"), Token));
     }
@@ -156,8 +157,12 @@ public sealed class GossipStoreTests
     public async Task Limits_are_named_and_nothing_is_written()
     {
         var value = new byte[GossipStore.MaxValueSize];
-        Assert.Equal(GossipStore.MaxValueSize + 1, (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.SetAsync("a", new byte[value.Length + 1], cancellationToken: Token))).Size);
-        Assert.Equal(512, (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.SetAsync(new string('a', 513), value, cancellationToken: Token))).Limit);
+        Assert.Equal(
+            GossipStore.MaxValueSize + 1,
+            (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.SetAsync("a", new byte[value.Length + 1], cancellationToken: Token))).Size);
+        Assert.Equal(
+            512,
+            (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.SetAsync(new string('a', 513), value, cancellationToken: Token))).Limit);
         Assert.Equal(StoreTransaction.MaxCount, (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.CommitAsync(
             static many => _ = Enumerable.Range(0, 129).Sum(i => many.Delete($"{i}") is null ? 1 : 0), Token))).Limit);
         Assert.Equal(StoreTransaction.MaxSize, (await Assert.ThrowsAsync<CoordinationLimitException>(() => _ann.Store.CommitAsync(
@@ -268,7 +273,8 @@ public sealed class GossipStoreTests
             reader.Read(reader.Question.Answer(state, Guid.Empty));
     }
 
-    private async Task<IEnumerable<string>> ListAsync() => (await _ann.Store.ListAsync(cancellationToken: Token)).Select(static entry => $"{entry.Key} {entry.ReadText()}");
+    private async Task<IEnumerable<string>> ListAsync() =>
+        (await _ann.Store.ListAsync(cancellationToken: Token)).Select(static entry => $"{entry.Key} {entry.ReadText()}");
 
     private sealed record Settings(int Size);
 }

@@ -117,7 +117,10 @@ public sealed class LockHostingTests
             {
                 var view = survivor.View;
                 survivor.Runtime.Views.Publish(
-                    new ClusterView(view.Version + 1, view.Local, [.. view.Members.Select(static member => member.IsLocal ? member : member with { State = MemberState.Dead })]));
+                    new ClusterView(
+                        view.Version + 1,
+                        view.Local,
+                        [.. view.Members.Select(static member => member.IsLocal ? member : member with { State = MemberState.Dead })]));
                 (status, recovery) = (survivor.GetTableStatusAsync(Token), survivor.CoordinationRecovery.RecoverAsync(Token));
                 SpinWait.SpinUntil(() => status.IsCompleted && recovery.IsCompleted, TimeSpan.FromMinutes(1));
             },
@@ -138,7 +141,8 @@ public sealed class LockHostingTests
             await nodes.KillAsync(node);
         }
 
-        await Awaiting.UntilAsync(async () => !(await nodes[0].GetTableStatusAsync(Token)).HasQuorum && !(await nodes[0].GetCoordinationStatusAsync(Token))!.HasQuorum);
+        await Awaiting.UntilAsync(
+            async () => !(await nodes[0].GetTableStatusAsync(Token)).HasQuorum && !(await nodes[0].GetCoordinationStatusAsync(Token))!.HasQuorum);
         await nodes[0].TableRecovery.RecoverAsync(Token);
         var succession = await nodes[0].CoordinationRecovery.RecoverAsync(Token);
         Assert.Equal(succession.Successor, (await nodes[0].GetCoordinationStatusAsync(Token))!.Incarnation);

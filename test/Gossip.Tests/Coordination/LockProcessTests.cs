@@ -28,7 +28,8 @@ public sealed class LockProcessTests : IAsyncDisposable
         await using var nodes = await CoordinationNodes.StartAsync();
         for (var user = 0; user < Users; user++)
         {
-            _users.Add(ChildTest.Start(typeof(LockProcessTests), nameof(User), (Setting, string.Join('|', nodes.Name, LocalCluster.Address(nodes[0]), PathOf(user)))));
+            _users.Add(
+                ChildTest.Start(typeof(LockProcessTests), nameof(User), (Setting, string.Join('|', nodes.Name, LocalCluster.Address(nodes[0]), PathOf(user)))));
         }
 
         await Awaiting.UntilAsync(() => Enumerable.Range(0, Users).All(user => File.Exists(PathOf(user))));
@@ -54,7 +55,13 @@ public sealed class LockProcessTests : IAsyncDisposable
             throw new InvalidOperationException($"{Setting} is not set.");
         }
 
-        var options = new GossipOptions { ClusterName = cluster, BindAddress = LocalCluster.AnyPort, Profile = GossipProfile.Local, Table = new TableOptions { Votes = false } };
+        var options = new GossipOptions
+        {
+            ClusterName = cluster,
+            BindAddress = LocalCluster.AnyPort,
+            Profile = GossipProfile.Local,
+            Table = new TableOptions { Votes = false },
+        };
         options.Seeds.Add(seed);
         await using var node = await GossipNode.StartAsync(options, cancellationToken: Token);
         await using var file = new StreamWriter(path) { AutoFlush = true };

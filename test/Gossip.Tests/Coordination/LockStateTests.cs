@@ -70,7 +70,9 @@ public sealed class LockStateTests : CoordinationStateBench
         }
 
         Assert.Equal(leases[..3], HoldersOf("x"));
-        Assert.Equal((CoordinationOutcome.PermitsMismatch, 3L), (Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Outcome, Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Number));
+        Assert.Equal(
+            (CoordinationOutcome.PermitsMismatch, 3L),
+            (Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Outcome, Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Number));
         Release(leases[1], 1);
         Assert.Equal([leases[0], leases[2], leases[3]], HoldersOf("x"));
     }

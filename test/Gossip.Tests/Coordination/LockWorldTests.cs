@@ -13,7 +13,10 @@ public sealed class LockWorldTests
     [Slow]
     public void Locks_exclude_each_other_and_every_user_gets_one()
     {
-        var runs = Enumerable.Range(1, LongAttribute.Size(sample: 10, whole: AllSeeds)).AsParallel().Select(seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed))).ToList();
+        var runs = Enumerable.Range(1, LongAttribute.Size(sample: 10, whole: AllSeeds))
+            .AsParallel()
+            .Select(seed => CoordinationRun.Play(CoordinationRun.Draw((ulong)seed)))
+            .ToList();
 
         Assert.Empty(runs.Where(run => run.Violation is not null).Select(run => $"seed {run.Seed}: {run.Violation!.Message}"));
         Assert.True(runs.Sum(run => run.Grants) > 50 * runs.Count, $"only {runs.Sum(run => run.Grants)} grants");

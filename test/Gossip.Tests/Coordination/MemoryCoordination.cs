@@ -26,7 +26,8 @@ internal sealed class MemoryCoordination
         CoordinationResult? result;
         lock (_gate)
         {
-            State = (CoordinationState)State.Apply(IsUnknown?.Invoke(change) == true ? [] : EvictionRule.Mark(OperationFormat.Encode(change), State).Span, out var bytes);
+            State = (CoordinationState)State.Apply(
+                IsUnknown?.Invoke(change) == true ? [] : EvictionRule.Mark(OperationFormat.Encode(change), State).Span, out var bytes);
             _ = OperationFormat.TryReadResult(bytes.Span, out result);
             (changed, _changed) = (_changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         }
@@ -101,7 +102,8 @@ internal sealed class MemoryNode : ICoordination
             while (true)
             {
                 var (state, changed) = _cluster.Look();
-                if (state.FindLock(name)?.Holders.FirstOrDefault(holder => holder.Value.Lease == lease && holder.Value.Number == request) is { Value: not null } held)
+                if (state.FindLock(name)?.Holders.FirstOrDefault(holder => holder.Value.Lease == lease && holder.Value.Number == request)
+                    is { Value: not null } held)
                 {
                     var granted = new MemoryLock(_cluster, name, held.Key, lease, request);
                     _expire += granted.Expire;
@@ -158,7 +160,10 @@ internal sealed class MemoryNode : ICoordination
 
     private void Open() => _lease = _cluster.Apply(new OpenLease(_self, CoordinationLimits.DefaultLeaseTime, $"{_self}")).Number;
 
-    [SuppressMessage("Reliability", "CA1001", Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Users may read its token after the lock has ended.")]
+    [SuppressMessage(
+        "Reliability",
+        "CA1001",
+        Justification = "The CancellationTokenSource has no timer, so there is nothing to release. Users may read its token after the lock has ended.")]
     private sealed class MemoryLock : IHeldLock
     {
         private readonly CancellationTokenSource _lost = new();

@@ -28,7 +28,15 @@ internal sealed class MemoryUser : StubContext
     /// <summary>Changes the tags of the node.</summary>
     public void Tag(params string[] tags)
     {
-        var member = new ClusterMember { Instance = default, Address = new IPEndPoint(IPAddress.Loopback, 1), State = MemberState.Alive, Incarnation = 0, IsLocal = true, Tags = [.. tags] };
+        var member = new ClusterMember
+        {
+            Instance = default,
+            Address = new IPEndPoint(IPAddress.Loopback, 1),
+            State = MemberState.Alive,
+            Incarnation = 0,
+            IsLocal = true,
+            Tags = [.. tags],
+        };
         Views.Publish(new ClusterView(View.Version + 1, member, [member]));
     }
 

@@ -116,7 +116,9 @@ public sealed class ShareTests : CoordinationStateBench
     [Slow]
     public void Random_writes_detect_an_injected_bug(Bug bug) => Assert.Contains(Enumerable.Range(1, 20), seed => FindViolation((ulong)seed, bug) is not null);
 
-    /// <summary>Plays random writes against a model. A second voter, which now and then receives the state instead of the changes, must give the same results.</summary>
+    /// <summary>
+    /// Plays random writes against a model. A second voter, which now and then receives the state instead of the changes, must give the same results.
+    /// </summary>
     private static string? FindViolation(ulong seed, Bug bug)
     {
         var random = new SeededRandom(seed);

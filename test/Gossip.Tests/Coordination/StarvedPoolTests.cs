@@ -39,7 +39,8 @@ public sealed class StarvedPoolTests
             {
                 var table = new TableOptions { LeaseTime = LeaseTime, OperationTimeout = Patience, DataDirectory = Path.Combine(directory.FullName, $"{i}") };
                 table.InitialNodes = i < 3 ? 3 : 0;
-                await cluster.AddAsync(options => (options.Table, options.Profile, options.Client, options.SilenceTimeout) = (table, GossipProfile.Lan, i == 3, null));
+                await cluster.AddAsync(
+                    options => (options.Table, options.Profile, options.Client, options.SilenceTimeout) = (table, GossipProfile.Lan, i == 3, null));
             }
 
             await Task.WhenAll(cluster.Nodes.Select(static node => node.Table.ReadAllAsync(Token)));

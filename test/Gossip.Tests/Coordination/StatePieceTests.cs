@@ -65,6 +65,7 @@ public sealed class StatePieceTests
         pieces.Aggregate<byte[], IRegisterState?>(basis, (state, piece) => state?.WithPiece(piece));
 
     private static string Describe(IRegisterState? built) => built is CoordinationState { IsLarge: true } state
-        ? $"{Convert.ToBase64String((state with { IsLarge = false }).Save().Span)} {state.Bytes} {state.Store.Log.Bytes} {string.Join(' ', state.Store.Expiring)}"
+        ? $"{Convert.ToBase64String((state with { IsLarge = false }).Save().Span)} {state.Bytes} {state.Store.Log.Bytes} "
+            + $"{string.Join(' ', state.Store.Expiring)}"
         : "incomplete";
 }

@@ -25,10 +25,16 @@ public sealed class StoreEntriesTests : CoordinationStateBench
         var token = Request(Open(1), 1, "x").Number;
 
         Assert.Equal(CoordinationOutcome.Refused, Write([new(StoreConditionKind.Absent, "a")], new DeleteEntry("a")).Outcome);
-        Assert.Equal(CoordinationOutcome.Refused, Write([new(StoreConditionKind.Exists, "a"), new(StoreConditionKind.Version, "a", version + 1)], new DeleteEntry("a")).Outcome);
+        Assert.Equal(
+            CoordinationOutcome.Refused,
+            Write([new(StoreConditionKind.Exists, "a"), new(StoreConditionKind.Version, "a", version + 1)], new DeleteEntry("a")).Outcome);
         Assert.Equal(CoordinationOutcome.Ended, Write([new(StoreConditionKind.Held, "x", token - 1)], new DeleteEntry("a")).Outcome);
         Assert.Equal("1", Get("a"));
-        Assert.Equal(CoordinationOutcome.Done, Write([new(StoreConditionKind.Version, "a", version), new(StoreConditionKind.Held, "x", token), new(StoreConditionKind.Absent, "b")], new DeleteEntry("a")).Outcome);
+        Assert.Equal(
+            CoordinationOutcome.Done,
+            Write(
+                [new(StoreConditionKind.Version, "a", version), new(StoreConditionKind.Held, "x", token), new(StoreConditionKind.Absent, "b")],
+                new DeleteEntry("a")).Outcome);
         Assert.Null(Get("a"));
     }
 
@@ -72,7 +78,11 @@ public sealed class StoreEntriesTests : CoordinationStateBench
     {
         var (a, b) = (Open(1), Open(2));
         var token = Request(a, 1, "x").Number;
-        Write([], new SetEntry("lock", PayloadKind.Text, default, BoundTo: token), new SetEntry("lease", PayloadKind.Text, default, BoundTo: a), new SetEntry("other", PayloadKind.Text, default, BoundTo: b));
+        Write(
+            [],
+            new SetEntry("lock", PayloadKind.Text, default, BoundTo: token),
+            new SetEntry("lease", PayloadKind.Text, default, BoundTo: a),
+            new SetEntry("other", PayloadKind.Text, default, BoundTo: b));
 
         Release(a, 1);
         Assert.Equal(["lease", "other"], State.List("").Select(entry => entry.Key));
@@ -101,7 +111,9 @@ public sealed class StoreEntriesTests : CoordinationStateBench
         var middle = Set("a", "2").Version;
         Write([], new DeleteEntry("a"));
 
-        Assert.Equal(["1", "2", null], State.ChangesSince(start)!.Select(change => change.Entry is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null));
+        Assert.Equal(
+            ["1", "2", null],
+            State.ChangesSince(start)!.Select(change => change.Entry is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null));
         Assert.Null(State.ChangesSince(middle)!.Single().Entry);
         for (var i = 0; i < ChangeLog.MaxCount; i++)
         {

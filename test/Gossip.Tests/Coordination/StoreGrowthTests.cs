@@ -9,7 +9,9 @@ using Xunit;
 
 namespace Gossip.Tests.Coordination;
 
-/// <summary>The step to a large store and the reports of its usage, on whole nodes in virtual time. An outdated node here only announces fewer features.</summary>
+/// <summary>
+/// The step to a large store and the reports of its usage, on whole nodes in virtual time. An outdated node here only announces fewer features.
+/// </summary>
 [Virtual]
 public sealed class StoreGrowthTests
 {
@@ -43,7 +45,9 @@ public sealed class StoreGrowthTests
     {
         await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         var expiring = new SetOptions { TimeToLive = TimeSpan.FromHours(1) };
-        await cluster.RunAsync(Task.WhenAll(Enumerable.Range(0, 6).Select(i => cluster["a"].Store.SetAsync($"cache/{i}", new byte[MiB], expiring, Token))), Token);
+        await cluster.RunAsync(
+            Task.WhenAll(Enumerable.Range(0, 6).Select(i => cluster["a"].Store.SetAsync($"cache/{i}", new byte[MiB], expiring, Token))),
+            Token);
 
         foreach (var name in cluster.Nodes.Keys)
         {
@@ -80,7 +84,9 @@ public sealed class StoreGrowthTests
         Assert.True(full.Size > full.Limit);
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains("share 'entries' is 97 % full", health.Description, StringComparison.Ordinal);
-        Assert.All([value.Message, full.Message, health.Description], static text => Assert.Contains("Upgrade the library on old at ", text, StringComparison.Ordinal));
+        Assert.All(
+            [value.Message, full.Message, health.Description],
+            static text => Assert.Contains("Upgrade the library on old at ", text, StringComparison.Ordinal));
 
         await cluster.StopAsync("old");
         await UsageAsync(cluster, "a", static usage => usage.Warning == "");

@@ -30,7 +30,8 @@ public sealed class SeedOriginTests : IDisposable
     {
         var prefix = $"SEEDS{Guid.NewGuid():N}_";
         Environment.SetEnvironmentVariable($"{prefix}Gossip__Seeds__0", "10.9.0.11");
-        var configuration = new ConfigurationBuilder().AddEnvironmentVariables(prefix).AddCommandLine(["--Orleans:Clustering:Seeds=10.9.0.12,10.9.0.13"]).Build();
+        var configuration =
+            new ConfigurationBuilder().AddEnvironmentVariables(prefix).AddCommandLine(["--Orleans:Clustering:Seeds=10.9.0.12,10.9.0.13"]).Build();
         Environment.SetEnvironmentVariable($"{prefix}Gossip__Seeds__0", null);
 
         Assert.Equal("the environment variable Gossip__Seeds__0", Gossip.Discovery.SeedOrigin.Describe("10.9.0.11", configuration));
@@ -42,7 +43,8 @@ public sealed class SeedOriginTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_folder.FullName, "appsettings.json"), """{ "Gossip": { "Seeds": [ "10.9.0.11", "10.9.0.12" ] } }""");
         File.WriteAllText(Path.Combine(_folder.FullName, "appsettings.Development.json"), $$"""{ "Gossip": { "Seeds": {{laptopSeeds}} } }""");
-        var configuration = new ConfigurationBuilder().SetBasePath(_folder.FullName).AddJsonFile("appsettings.json").AddJsonFile("appsettings.Development.json").Build();
+        var configuration =
+            new ConfigurationBuilder().SetBasePath(_folder.FullName).AddJsonFile("appsettings.json").AddJsonFile("appsettings.Development.json").Build();
         using var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddGossip().BuildServiceProvider();
         return services.GetRequiredService<IOptions<GossipOptions>>().Value;
     }

@@ -30,7 +30,8 @@ public sealed class SeedSourcesTests : IDisposable
     public async Task Failed_provider_is_logged_once_and_its_last_seeds_are_kept()
     {
         var fails = false;
-        var sources = Sources(SeedProvider.From(_ => fails ? throw new InvalidOperationException("the registry is down") : new(["a"])), SeedProvider.From(_ => new(["b"])));
+        var sources = Sources(
+            SeedProvider.From(_ => fails ? throw new InvalidOperationException("the registry is down") : new(["a"])), SeedProvider.From(_ => new(["b"])));
         Assert.Equal(["a", "b"], await sources.QueryAsync(Token));
         fails = true;
         for (var i = 0; i < 3; i++)

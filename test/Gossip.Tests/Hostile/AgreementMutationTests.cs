@@ -8,7 +8,10 @@ namespace Gossip.Tests.Hostile;
 [Long(IsPatient = true, IsSampled = true)]
 public sealed class AgreementMutationTests
 {
-    /// <summary>Steps of one cluster. It bootstraps in the first ones and changes its voters in the middle. Mutated packets can stall it, so the next cluster starts then.</summary>
+    /// <summary>
+    /// Steps of one cluster. It bootstraps in the first ones and changes its voters in the middle.
+    /// Mutated packets can stall it, so the next cluster starts then.
+    /// </summary>
     private const int Steps = 300;
 
     private const int Copies = 2;
@@ -39,7 +42,8 @@ public sealed class AgreementMutationTests
             var wire = new AgreementWire((ulong)(Fuzz.Seed + cluster));
             var victim = cluster % 4;
             golden.Clear();
-            wire.BeforePacket = (to, from, packet) => Mutate(to == victim, packet, packet.AsSpan(0, PacketHeader.Size).ToArray(), input => wire.Deliver(to, from, input));
+            wire.BeforePacket = (to, from, packet) =>
+                Mutate(to == victim, packet, packet.AsSpan(0, PacketHeader.Size).ToArray(), input => wire.Deliver(to, from, input));
             wire.BeforeNotice = (to, from, notice) => Mutate(to == victim, notice, [], input => wire.Tell(to, from, input));
             try
             {

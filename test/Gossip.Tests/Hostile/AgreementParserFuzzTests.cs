@@ -43,23 +43,26 @@ public sealed class AgreementParserFuzzTests
     }
 
     [Fact]
-    public void Notice_parser_reads_or_refuses_any_bytes() => Fuzz.Run("notice", [Notice.Encode(), new AgreementNotice { ReplicaId = Guid.AllBitsSet }.Encode()], NoticeBound, Factor, static input =>
-    {
-        if (AgreementNotice.Read(input) is { } notice)
+    public void Notice_parser_reads_or_refuses_any_bytes() =>
+        Fuzz.Run("notice", [Notice.Encode(), new AgreementNotice { ReplicaId = Guid.AllBitsSet }.Encode()], NoticeBound, Factor, static input =>
         {
-            Assert.True(notice is { OpenCount: >= 0, LostStorageEpoch: >= 0, BootstrapIndex: >= -1, ReplicaObservations.Length: <= Configuration.MaxAcceptors });
-            Assert.True(notice.Configuration is null or { Epoch: >= 0, Acceptors.Length: > 0 and <= Configuration.MaxAcceptors });
-        }
-    });
+            if (AgreementNotice.Read(input) is { } notice)
+            {
+                Assert.True(
+                    notice is { OpenCount: >= 0, LostStorageEpoch: >= 0, BootstrapIndex: >= -1, ReplicaObservations.Length: <= Configuration.MaxAcceptors });
+                Assert.True(notice.Configuration is null or { Epoch: >= 0, Acceptors.Length: > 0 and <= Configuration.MaxAcceptors });
+            }
+        });
 
     [Fact]
-    public void Turn_parser_reads_or_refuses_any_bytes() => Fuzz.Run("turn", [new TurnMessage(TurnStep.Request, new Turn(AgreementCluster.Life(3), 4)).Encode()], 0, 0, static input =>
-    {
-        if (TurnMessage.TryRead(input, out var message))
+    public void Turn_parser_reads_or_refuses_any_bytes() =>
+        Fuzz.Run("turn", [new TurnMessage(TurnStep.Request, new Turn(AgreementCluster.Life(3), 4)).Encode()], 0, 0, static input =>
         {
-            Assert.True(message.Step is >= TurnStep.Request and <= TurnStep.End);
-        }
-    });
+            if (TurnMessage.TryRead(input, out var message))
+            {
+                Assert.True(message.Step is >= TurnStep.Request and <= TurnStep.End);
+            }
+        });
 
     [Fact]
     public void Packet_parser_reads_or_refuses_any_bytes()

@@ -143,7 +143,8 @@ internal sealed class AgreementWire
         {
             case 0:
                 var version = (node.Engine.Known?.State as TableState)?.Version ?? default;
-                node.Engine.Change(Now, NextTicket(), TableFormat.Encode(new InsertRow(version, $"row-{_ticket}", new byte[8], IsTerminal: false, Floor: 0)), Now + Timeout);
+                node.Engine.Change(
+                    Now, NextTicket(), TableFormat.Encode(new InsertRow(version, $"row-{_ticket}", new byte[8], IsTerminal: false, Floor: 0)), Now + Timeout);
                 break;
             case 1:
                 node.Engine.Read(Now, NextTicket(), Now + Timeout);
@@ -171,7 +172,8 @@ internal sealed class AgreementWire
         (NodeId To, MessageKind Kind, ulong Life, byte[] Body)[] said =
         [
             .. outbox.Requests.Select(item => (item.To, MessageKind.AcceptorRequest, self.Generation, AgreementFormat.Encode(item.Request))),
-            .. outbox.Replies.Where(item => item.Reply is not null).Select(item => (item.To.Id, MessageKind.AcceptorReply, item.To.Generation, AgreementFormat.Encode(item.Reply!))),
+            .. outbox.Replies.Where(item => item.Reply is not null)
+                .Select(item => (item.To.Id, MessageKind.AcceptorReply, item.To.Generation, AgreementFormat.Encode(item.Reply!))),
             .. outbox.Proposals.Select(item => (item.To, MessageKind.Proposal, self.Generation, ProposalFormat.Encode(item.Proposal))),
             .. outbox.Answers.Select(item => (item.Id.Session.Id, MessageKind.ProposalAnswer, item.Id.Session.Generation, ProposalFormat.Encode(item))),
             .. outbox.Turns.Select(item => (item.To, MessageKind.Turn, item.Message.Turn.Owner.Generation, item.Message.Encode())),
@@ -182,7 +184,8 @@ internal sealed class AgreementWire
         outbox.Answers.Clear();
         foreach (var (to, kind, life, body) in said)
         {
-            var packet = AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, GoldenPackets.Cluster, self), kind, life, body);
+            var packet = AgreementPacket.Write(
+                new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, GoldenPackets.Cluster, self), kind, life, body);
             _cluster.Post(node, to, there =>
             {
                 BeforePacket(there.Node, node.Node, packet);

@@ -25,9 +25,16 @@ public sealed class DnsParserFuzzTests
             DnsBytes.Reply(Query, isCut: true),
             DnsBytes.Reply(
                 Query,
-                answers: [DnsBytes.Alias("_gossip._tcp.example", "other.example"), DnsBytes.Service("other.example", 1, 2, 3, "n.example"), DnsBytes.Record(DnsBytes.Question, DnsBytes.Txt, 1, [1, 2, 3])],
+                answers:
+                [
+                    DnsBytes.Alias("_gossip._tcp.example", "other.example"),
+                    DnsBytes.Service("other.example", 1, 2, 3, "n.example"),
+                    DnsBytes.Record(DnsBytes.Question, DnsBytes.Txt, 1, [1, 2, 3]),
+                ],
                 additional: [DnsBytes.Address("n.example", "10.0.0.1"), DnsBytes.Address("n.example", "2001:db8::1")]),
-            DnsBytes.Reply(Query, answers: [.. Enumerable.Repeat(DnsBytes.Record(DnsBytes.Question, DnsBytes.Srv, 1, [0, 1, 0, 2, 0, 3, .. DnsBytes.Question]), 20)]),
+            DnsBytes.Reply(
+                Query,
+                answers: [.. Enumerable.Repeat(DnsBytes.Record(DnsBytes.Question, DnsBytes.Srv, 1, [0, 1, 0, 2, 0, 3, .. DnsBytes.Question]), 20)]),
         ];
         Fuzz.Run("dns answer", golden, FixedBound, BoundPerByte, static input =>
         {
@@ -44,7 +51,12 @@ public sealed class DnsParserFuzzTests
     [Fact]
     public void Settings_parser_accepts_any_text()
     {
-        string[] golden = ["nameserver 10.0.0.1\nnameserver ::1\nsearch a.example b.example\noptions ndots:5 timeout:1 attempts:3", "domain x\n# y\n;z\nnameserver", "options ndots:99999999999"];
+        string[] golden =
+        [
+            "nameserver 10.0.0.1\nnameserver ::1\nsearch a.example b.example\noptions ndots:5 timeout:1 attempts:3",
+            "domain x\n# y\n;z\nnameserver",
+            "options ndots:99999999999",
+        ];
         Fuzz.Run("resolv.conf", [.. golden.Select(Encoding.UTF8.GetBytes)], FixedBound, 256, static input =>
         {
             var settings = DnsSettings.Parse(Encoding.UTF8.GetString(input));

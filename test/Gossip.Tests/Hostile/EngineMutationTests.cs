@@ -56,7 +56,9 @@ public sealed class EngineMutationTests
                 Assert.True(before == Fingerprint.Of(engine));
                 Assert.True(!outbox.ViewChanged);
                 Assert.True(outbox.Transmits.Count == 0 || stream); // an unknown node that joins over a stream gets the reason for the refusal
-                Assert.True(outbox.Events.TrueForAll(static item => item.Kind is EngineEventKind.IdentityConflict or EngineEventKind.TableFull or EngineEventKind.NewcomerRefused)); // reports of a join that was refused
+                // Reports of a join that was refused.
+                Assert.True(outbox.Events.TrueForAll(
+                    static item => item.Kind is EngineEventKind.IdentityConflict or EngineEventKind.TableFull or EngineEventKind.NewcomerRefused));
             }
 
             outbox.Clear();

@@ -45,7 +45,11 @@ public sealed class ForgedReplyTests
         var register = cluster.Opening.GetRegisterId(default);
         client.Follow(Instant.Zero, register, cluster.Opening.Configuration);
         client.Read(Instant.Zero, new Ticket(1), Instant.Never);
-        var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [AgreementCluster.Id(9)])) { From = AgreementCluster.Id(9), Tag = outbox.Requests[0].Tag };
+        var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [AgreementCluster.Id(9)]))
+        {
+            From = AgreementCluster.Id(9),
+            Tag = outbox.Requests[0].Tag,
+        };
         client.OnReply(Instant.Zero, moved);
         Assert.Equal(1, client.Register.Epoch);
         client.OnReply(Instant.Zero, moved with { From = cluster.Ids[0] });

@@ -114,7 +114,8 @@ public sealed class JoinFloodTests : IDisposable
 
     private byte[] Request(int number, ulong cluster) => TestPacket.Of(
         Says(number).Subject,
-        (ref WireWriter writer) => JoinMessage.Write(ref writer, MessageKind.JoinRequest, (ulong)number + 1, default, 0, ProtocolVersions.Supported, "", Says(number)),
+        (ref WireWriter writer) =>
+            JoinMessage.Write(ref writer, MessageKind.JoinRequest, (ulong)number + 1, default, 0, ProtocolVersions.Supported, "", Says(number)),
         cluster);
 
     private byte[] Presentation(int number, ulong cluster) =>

@@ -25,7 +25,10 @@ public sealed class LogReaderFuzzTests
 
     /// <summary>The payloads of a large record's frames, since the empty state and since an earlier one.</summary>
     public static byte[][][] Records() =>
-        [.. new[] { CheckpointRecord.Empty, Before }.Select(static before => LargeRecord.Encode(After, before, Format).Select(static frame => frame.ToArray()).ToArray())];
+        [
+            .. new[] { CheckpointRecord.Empty, Before }.Select(
+                static before => LargeRecord.Encode(After, before, Format).Select(static frame => frame.ToArray()).ToArray()),
+        ];
 
     [Fact]
     public void Mutated_frame_is_refused_or_read_but_never_throws()
@@ -46,7 +49,9 @@ public sealed class LogReaderFuzzTests
     public void Mutated_log_or_list_never_throws()
     {
         Fuzz.Run(nameof(LogReader), [.. Records().Select(Log)], FixedBound, BoundPerByte, static input => Read(input.ToArray()), Rounds);
-        Fuzz.Run(nameof(FileList), [new FileList(new(1, 2, 3), [new(4, 5, 6)]).Encode()], FixedBound, BoundPerByte, static input => FileList.TryRead(input, out _), Rounds);
+        Fuzz.Run(
+            nameof(FileList), [new FileList(new(1, 2, 3), [new(4, 5, 6)]).Encode()], FixedBound, BoundPerByte,
+            static input => FileList.TryRead(input, out _), Rounds);
     }
 
     [Fact]

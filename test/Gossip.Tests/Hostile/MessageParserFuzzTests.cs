@@ -18,7 +18,8 @@ public sealed class MessageParserFuzzTests
     private const int TextFactor = 16;
     private const int StringOverhead = 256;
 
-    private static readonly PartStore NoParts = new(new SizeLimit(PartFormat.PartSize, nameof(MessagingOptions.MaxMessageBytes)), PartFormat.PartSize, TimeProvider.System);
+    private static readonly PartStore NoParts = new(
+        new SizeLimit(PartFormat.PartSize, nameof(MessagingOptions.MaxMessageBytes)), PartFormat.PartSize, TimeProvider.System);
 
     /// <summary>A URL is taken apart by the platform, which makes several strings and objects of it.</summary>
     private const int WebAddressOverhead = 2 * 1024;
@@ -132,14 +133,20 @@ public sealed class MessageParserFuzzTests
         });
 
     [Fact]
-    public void Endpoint_parser_reads_or_refuses_any_bytes() => Fuzz.Run("endpoint", [[10, 0, 0, 1, 0x2c, 0xf7], [.. new byte[15], 1, 0x2c, 0xf7], WebEndpoint("ws://a.example:80/gossip"), WebEndpoint("https://a.example/x")], WebAddressOverhead, WebAddressFactor, static input =>
-    {
-        if (EndpointFormat.TryRead(input, out var endpoint))
-        {
-            Assert.False(endpoint.IsNone);
-            Assert.True(endpoint.HasSocket || endpoint.Web is not null);
-        }
-    });
+    public void Endpoint_parser_reads_or_refuses_any_bytes() =>
+        Fuzz.Run(
+            "endpoint",
+            [[10, 0, 0, 1, 0x2c, 0xf7], [.. new byte[15], 1, 0x2c, 0xf7], WebEndpoint("ws://a.example:80/gossip"), WebEndpoint("https://a.example/x")],
+            WebAddressOverhead,
+            WebAddressFactor,
+            static input =>
+            {
+                if (EndpointFormat.TryRead(input, out var endpoint))
+                {
+                    Assert.False(endpoint.IsNone);
+                    Assert.True(endpoint.HasSocket || endpoint.Web is not null);
+                }
+            });
 
     private static byte[] WebEndpoint(string url)
     {
@@ -153,7 +160,8 @@ public sealed class MessageParserFuzzTests
     {
         string[] golden =
         [
-            "10.0.0.4:11511", "[2001:db8::1]:11511", "node-1.example:11511", "[::ffff:10.0.0.1]:1", "host", "0.0.0.0:0", "a|b", "http://x:1", "srv+x", "[fe80::1%eth0]:1",
+            "10.0.0.4:11511", "[2001:db8::1]:11511", "node-1.example:11511", "[::ffff:10.0.0.1]:1", "host", "0.0.0.0:0",
+            "a|b", "http://x:1", "srv+x", "[fe80::1%eth0]:1",
             "wss://node-1.example:7000/a/../b%41%2f", "10.0.0.4:7000|https://[2001:db8::1]/x", "srv+https://name/path", "ws://node/a b|node:1",
         ];
         Fuzz.Run("address", [.. golden.Select(Encoding.UTF8.GetBytes)], AddressBound, AddressFactor, static input =>

@@ -12,7 +12,10 @@ namespace Gossip.Tests.Hostile;
 [Long(IsPatient = true, IsSampled = true)]
 public sealed class SealMutationTests
 {
-    /// <summary>An unknown sender costs a cipher, the derivation of its key, and the record of its connection. A garbage collection can add 8 KiB, the allocation buffer of the thread.</summary>
+    /// <summary>
+    /// An unknown sender costs a cipher, the derivation of its key, and the record of its connection.
+    /// A garbage collection can add 8 KiB, the allocation buffer of the thread.
+    /// </summary>
     private const long OpeningBound = 16 * 1024;
 
     private static readonly NodeInstance Member = GoldenPackets.A;

@@ -80,7 +80,10 @@ public sealed class VersionMismatchTests
         {
             engine.Receive(
                 new PacketSource(TestNodes.Endpoint(Stranger), stream),
-                TestPacket.Of(TestNodes.Instance('b'), static (ref WireWriter writer) => TestNodes.Says('b', MemberState.Left, 9).Write(ref writer), version: version));
+                TestPacket.Of(
+                    TestNodes.Instance('b'),
+                    static (ref WireWriter writer) => TestNodes.Says('b', MemberState.Left, 9).Write(ref writer),
+                    version: version));
             Assert.Equal(before + i + 1, engine.Engine.PacketsRefused);
         }
 

@@ -19,12 +19,15 @@ public sealed partial class ConfigurationDocumentTests
 {
     private static readonly string Text = RepositoryFile.Read("docs", "reference", "configuration.md");
 
-    public static TheoryData<Type> Parts => [typeof(GossipOptions), typeof(MessagingOptions), typeof(StreamingOptions), typeof(TableOptions), typeof(TlsOptions), typeof(WebOptions)];
+    public static TheoryData<Type> Parts =>
+        [typeof(GossipOptions), typeof(MessagingOptions), typeof(StreamingOptions), typeof(TableOptions), typeof(TlsOptions), typeof(WebOptions)];
 
     [Fact]
     public void Tested_parts_are_all_nested_option_classes()
     {
-        var parts = typeof(GossipOptions).GetProperties().Select(property => property.PropertyType).Where(type => type.Name.EndsWith("Options", StringComparison.Ordinal));
+        var parts = typeof(GossipOptions).GetProperties()
+            .Select(property => property.PropertyType)
+            .Where(type => type.Name.EndsWith("Options", StringComparison.Ordinal));
         Assert.Equal(parts.Append(typeof(GossipOptions)).Select(type => type.Name).Order(), Parts.Select(row => row.Data.Name).Order());
     }
 
@@ -39,7 +42,10 @@ public sealed partial class ConfigurationDocumentTests
         {
             var (written, range) = rows[property.Name];
             Assert.True(IsDefault(property.GetValue(options), written), $"{part.Name}.{property.Name} is {property.GetValue(options)}, and not '{written}'.");
-            Assert.True(range.Length > 0 || property.PropertyType == typeof(bool) || property.PropertyType == typeof(MessagingOptions) || property.PropertyType == typeof(StreamingOptions) || property.PropertyType == typeof(WebOptions), $"{property.Name} has no range.");
+            Assert.True(
+                range.Length > 0 || property.PropertyType == typeof(bool) || property.PropertyType == typeof(MessagingOptions)
+                || property.PropertyType == typeof(StreamingOptions) || property.PropertyType == typeof(WebOptions),
+                $"{property.Name} has no range.");
         }
     }
 
@@ -90,7 +96,9 @@ public sealed partial class ConfigurationDocumentTests
             SeedResolver.MaxEndpoints,
             FileSeeds.MaxBytes,
         ];
-        Assert.Equal(limits, LimitRow().Matches(SectionOf("## Fixed limits\n", "\n## ")).Select(row => long.Parse(row.Groups["limit"].ValueSpan, CultureInfo.InvariantCulture)));
+        Assert.Equal(
+            limits,
+            LimitRow().Matches(SectionOf("## Fixed limits\n", "\n## ")).Select(row => long.Parse(row.Groups["limit"].ValueSpan, CultureInfo.InvariantCulture)));
     }
 
     private static bool IsDefault(object? value, string written) => value switch

@@ -38,7 +38,9 @@ public sealed class GossipConfigurationTests
             {
                 var (key, written, expected) = Sample(property)!.Value;
                 var value = property.GetValue(part(Read(($"{prefix}{property.Name}{key}", written))));
-                Assert.True(expected.Equals(value is IEnumerable<string> list ? Assert.Single(list) : value is IDictionary<string, string> map ? map["k"] : value), $"{prefix}{property.Name} is {value}, and not {expected}.");
+                Assert.True(
+                    expected.Equals(value is IEnumerable<string> list ? Assert.Single(list) : value is IDictionary<string, string> map ? map["k"] : value),
+                    $"{prefix}{property.Name} is {value}, and not {expected}.");
                 set++;
             }
         }
@@ -68,7 +70,9 @@ public sealed class GossipConfigurationTests
 
     [Fact]
     public void Seed_with_two_addresses_stays_one_entry() =>
-        Assert.Equal(["127.0.0.1:1 | wss://node-1.example/gossip", "127.0.0.1:2"], Read(("Seeds", "127.0.0.1:1 | wss://node-1.example/gossip, 127.0.0.1:2")).Seeds);
+        Assert.Equal(
+            ["127.0.0.1:1 | wss://node-1.example/gossip", "127.0.0.1:2"],
+            Read(("Seeds", "127.0.0.1:1 | wss://node-1.example/gossip, 127.0.0.1:2")).Seeds);
 
     [Theory]
     [InlineData("127.0.0.1:1,127.0.0.1:2")]
@@ -179,7 +183,10 @@ public sealed class GossipConfigurationTests
 
     [Fact]
     public void List_with_both_a_value_and_entries_is_refused() =>
-        Assert.Contains("remove the value or the entries", Assert.Throws<OptionsValidationException>(() => Read(("Seeds", "127.0.0.1:1"), ("Seeds:0", "127.0.0.1:2"))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "remove the value or the entries",
+            Assert.Throws<OptionsValidationException>(() => Read(("Seeds", "127.0.0.1:1"), ("Seeds:0", "127.0.0.1:2"))).Message,
+            StringComparison.Ordinal);
 
     [Theory]
     [InlineData("yes", true)]
@@ -188,7 +195,8 @@ public sealed class GossipConfigurationTests
     [InlineData(" True ", true)]
     [InlineData("no", false)]
     [InlineData("0", false)]
-    public void Flag_is_read_from_each_usual_word(string written, bool expected) => Assert.Equal(expected, Read(("SeedsMustResolve", written)).SeedsMustResolve);
+    public void Flag_is_read_from_each_usual_word(string written, bool expected) =>
+        Assert.Equal(expected, Read(("SeedsMustResolve", written)).SeedsMustResolve);
 
     [Theory]
     [InlineData("""{ "Table": {}, "Tls": {} }""", true)]
@@ -279,7 +287,8 @@ public sealed class GossipConfigurationTests
     private static (string Key, string Written, object Expected)? Sample(PropertyInfo property) => property.PropertyType switch
     {
         var type when type == typeof(string) => ("", "written", "written"),
-        var type when type == typeof(bool) => property.GetValue(Activator.CreateInstance(property.DeclaringType!)) is true ? ("", "false", false) : ("", "true", true),
+        var type when type == typeof(bool) =>
+            property.GetValue(Activator.CreateInstance(property.DeclaringType!)) is true ? ("", "false", false) : ("", "true", true),
         var type when type == typeof(int) || type == typeof(int?) => ("", "77", 77),
         var type when type == typeof(long) => ("", "77", 77L),
         var type when type == typeof(TimeSpan) => ("", "77s", TimeSpan.FromSeconds(77)),
@@ -290,9 +299,12 @@ public sealed class GossipConfigurationTests
     };
 
     private static IConfigurationRoot Configuration(params (string Key, string Value)[] settings) =>
-        new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(static item => "Gossip:" + item.Key, static item => (string?)item.Value)).Build();
+        new ConfigurationBuilder()
+            .AddInMemoryCollection(settings.ToDictionary(static item => "Gossip:" + item.Key, static item => (string?)item.Value))
+            .Build();
 
-    private static IConfigurationRoot Json(string section) => new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "Gossip": {{section}} }"""))).Build();
+    private static IConfigurationRoot Json(string section) =>
+        new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "Gossip": {{section}} }"""))).Build();
 
     private static GossipOptions Read(params (string Key, string Value)[] settings) => Read(Configuration(settings), null);
 

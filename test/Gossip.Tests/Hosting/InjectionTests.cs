@@ -14,10 +14,14 @@ public sealed class InjectionTests
     public async Task Interfaces_are_injected_before_the_start_and_work_after_it()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.AddGossip(static options => (options.BindAddress, options.Table) = ("127.0.0.1:0", new TableOptions { OperationTimeout = TimeSpan.FromMinutes(1) }));
+        builder.AddGossip(
+            static options => (options.BindAddress, options.Table) = ("127.0.0.1:0", new TableOptions { OperationTimeout = TimeSpan.FromMinutes(1) }));
         using var host = builder.Build();
         var node = host.Services.GetRequiredService<GossipNode>();
-        Type[] interfaces = [typeof(IGossipMembers), typeof(IGossipMessaging), typeof(IGossipTopics), typeof(IGossipStreams), typeof(IGossipLocks), typeof(IGossipStore)];
+        Type[] interfaces =
+        [
+            typeof(IGossipMembers), typeof(IGossipMessaging), typeof(IGossipTopics), typeof(IGossipStreams), typeof(IGossipLocks), typeof(IGossipStore),
+        ];
         var table = host.Services.GetRequiredService<ITableClient>();
 
         Assert.Equal([node, node.Messages, node.Topics, node.Streams, node.Locks, node.Store], interfaces.Select(host.Services.GetRequiredService));

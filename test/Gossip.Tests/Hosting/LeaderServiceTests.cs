@@ -32,7 +32,8 @@ public sealed class LeaderServiceTests
         var locks = second.Services.GetRequiredService<GossipLocks>();
         var leader = await locks.FindAsync("job", Token);
         Assert.Equal(first.Services.GetRequiredService<GossipNode>().Instance, leader?.Node);
-        await Awaiting.UntilAsync(async () => (await second.Services.GetRequiredService<GossipNode>().ReadCoordinationAsync(Token)).FindLock("job")!.Waiting.Count == 1);
+        await Awaiting.UntilAsync(
+            async () => (await second.Services.GetRequiredService<GossipNode>().ReadCoordinationAsync(Token)).FindLock("job")!.Waiting.Count == 1);
 
         await first.StopAsync(Token);
         await Awaiting.UntilAsync(() => _log.Count == 3);
@@ -44,10 +45,12 @@ public sealed class LeaderServiceTests
     [Fact]
     public async Task Service_that_holds_the_lock_and_times_out_is_logged_as_failed()
     {
-        await using var services = new ServiceCollection().AddSingleton(new Journal("job", _log)).AddGossipLeaderService<TimingOut>("job").BuildServiceProvider();
+        await using var services =
+            new ServiceCollection().AddSingleton(new Journal("job", _log)).AddGossipLeaderService<TimingOut>("job").BuildServiceProvider();
         using var loggers = new LoggerFactory([new Complaints(_log)]);
         using var leader = new LeaderService<TimingOut>(
-            new MemoryUser(new MemoryCoordination()).Locks, services.GetRequiredService<IServiceScopeFactory>(), loggers, new TestClock(), "job", options: null);
+            new MemoryUser(new MemoryCoordination()).Locks, services.GetRequiredService<IServiceScopeFactory>(),
+            loggers, new TestClock(), "job", options: null);
 
         await leader.StartAsync(Token);
         await Awaiting.UntilAsync(() => _log.Count >= 2);
@@ -77,7 +80,8 @@ public sealed class LeaderServiceTests
         Assert.Equal(["either begins", "either ends", "either begins", "either ends"], _log);
 
         LeaderService<Job> Create() => new(
-            new MemoryUser(cluster).Locks, services.GetRequiredService<IServiceScopeFactory>(), NullLoggerFactory.Instance, new TestClock(), "job", options: null);
+            new MemoryUser(cluster).Locks, services.GetRequiredService<IServiceScopeFactory>(),
+            NullLoggerFactory.Instance, new TestClock(), "job", options: null);
     }
 
     [Fact]

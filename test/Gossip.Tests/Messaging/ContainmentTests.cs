@@ -4,7 +4,9 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
-/// <summary>An exception from the transport, the log provider or a trace listener costs no message and no handler slot. A client that disconnected costs no memory.</summary>
+/// <summary>
+/// An exception from the transport, the log provider or a trace listener costs no message and no handler slot. A client that disconnected costs no memory.
+/// </summary>
 [Virtual]
 public class ContainmentTests
 {
@@ -35,7 +37,8 @@ public class ContainmentTests
         var b = cluster.Add([], new MessagingOptions { HandlerConcurrency = 1 });
         var log = new ThrowingLog();
         b.Logger = log;
-        using var handler = b.Messages.Handle(Type, (context, _) => context.Payload.Size == 0 ? throw new InvalidOperationException("the handler fails") : default);
+        using var handler = b.Messages.Handle(
+            Type, (context, _) => context.Payload.Size == 0 ? throw new InvalidOperationException("the handler fails") : default);
 
         var failed = a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask();
         var handled = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("x"), cancellationToken: Token).AsTask();
@@ -54,7 +57,8 @@ public class ContainmentTests
         var log = new ThrowingLog();
         b.Logger = log;
         var handled = 0;
-        using var handler = b.Messages.HandleInline(Type, (content, _) => handled += content.IsEmpty ? throw new InvalidOperationException("the handler fails") : 1);
+        using var handler = b.Messages.HandleInline(
+            Type, (content, _) => handled += content.IsEmpty ? throw new InvalidOperationException("the handler fails") : 1);
         a.Gathers = true; // so that all share a frame
 
         Assert.True(a.Messages.TryPost(b.Id, Type, MessagePayload.Empty));
@@ -114,7 +118,8 @@ public class ContainmentTests
         node.Client = client;
         for (var i = 0; i < 3; i++)
         {
-            Assert.True((await cluster.Run(node.Messages.SendAsync(Target.Node(client.Id), Type, MessagePayload.Empty, new SendOptions { Delivery = Delivery.BestEffort }, Token).AsTask())).Succeeded);
+            Assert.True((await cluster.Run(node.Messages.SendAsync(
+                Target.Node(client.Id), Type, MessagePayload.Empty, new SendOptions { Delivery = Delivery.BestEffort }, Token).AsTask())).Succeeded);
         }
 
         cluster.Publish();

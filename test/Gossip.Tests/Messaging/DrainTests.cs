@@ -80,7 +80,9 @@ public class DrainTests
             using var registration = cancellationToken.Register(cancelled.SetResult);
             await cancelled.Task;
         });
-        var sends = Enumerable.Range(0, 2).Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask()).ToArray();
+        var sends = Enumerable.Range(0, 2)
+            .Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask())
+            .ToArray();
         await cluster.RunUntil(() => ran == 1 && cluster.Network.IsEmpty);
         b.Hanging = 1;
         cluster.Network.Cut = (from, _, _) => from == b;

@@ -29,7 +29,8 @@ public class FuzzTests
         var golden = Golden(a, b);
         var connection = new DeafConnection();
         cluster.Network.Cut = (_, _, _) => true;
-        var pending = b.Messages.SendAsync(Target.All, MessagingCluster.Type, MessagePayload.Empty, cancellationToken: TestContext.Current.CancellationToken).AsTask();
+        var pending =
+            b.Messages.SendAsync(Target.All, MessagingCluster.Type, MessagePayload.Empty, cancellationToken: TestContext.Current.CancellationToken).AsTask();
         for (var i = 0; i < Rounds; i++)
         {
             var packet = i % 4 == 0 ? Noise(random) : Mutate(random, golden[random.Next(golden.Count)]);
@@ -41,7 +42,9 @@ public class FuzzTests
 
         await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 0);
         var counters = b.Messages.Service.Counters;
-        Assert.True(counters is { Dropped.Value: > 1000, Received.Value: > 10, Refused.Value: > 1000 }, $"{counters.Dropped.Value} {counters.Received.Value} {counters.Refused.Value}");
+        Assert.True(
+            counters is { Dropped.Value: > 1000, Received.Value: > 10, Refused.Value: > 1000 },
+            $"{counters.Dropped.Value} {counters.Received.Value} {counters.Refused.Value}");
         var result = await cluster.Run(pending);
         Assert.False(result.Succeeded);
     }
@@ -58,11 +61,14 @@ public class FuzzTests
         var buffer = new byte[500];
         packets.Add(buffer[..DataPacket.WriteAnswer(buffer, header, MessageKind.Receipt, address, new Answer(SendOutcome.Failed, "why"))]);
         var start = DataPacket.Begin(buffer, header);
-        packets.Add(buffer[..(start + DataPacket.AppendAnswer(buffer.AsSpan(start), MessageKind.Receipt, address, new Answer(SendOutcome.Refused, "why"), count: 300))]);
+        packets.Add(
+            buffer[..(start
+                + DataPacket.AppendAnswer(buffer.AsSpan(start), MessageKind.Receipt, address, new Answer(SendOutcome.Refused, "why"), count: 300))]);
         packets.Add(buffer[..DataPacket.WriteAnswer(buffer, header, MessageKind.Reply, address, new Answer(SendOutcome.Failed, "why", "type"))]);
         packets.Add(buffer[..DataPacket.WriteCancel(buffer, header, address)]);
         var packer = new DatagramPacker(a, b.Self);
-        Assert.True(packer.TryAdd(new LaneMessage(MessageMode.BestEffort, MessagingCluster.Type, MessagePayload.FromText("hello"), MessageLimits.DefaultTimeout)));
+        Assert.True(
+            packer.TryAdd(new LaneMessage(MessageMode.BestEffort, MessagingCluster.Type, MessagePayload.FromText("hello"), MessageLimits.DefaultTimeout)));
         var batch = packer.Take();
         packets.Add(batch.Buffer[..batch.Length]);
         return packets;
@@ -72,7 +78,8 @@ public class FuzzTests
             var body = Gossip.Messaging.Envelope.EncodeBody(
                 mode, type, payload, a.TimeProvider.GetUtcNow(), new Dictionary<string, string> { ["k"] = "v" }, TimeSpan.FromSeconds(1));
             var packet = new byte[500];
-            packets.Add(packet[..DataPacket.WriteEnvelope(packet, new PacketHeader(1, PacketKind.Data, 0, b.ClusterHash, a.Self), new DeliveryAddress(b.Self, 7), body.Span)]);
+            packets.Add(packet[..DataPacket.WriteEnvelope(
+                packet, new PacketHeader(1, PacketKind.Data, 0, b.ClusterHash, a.Self), new DeliveryAddress(b.Self, 7), body.Span)]);
         }
     }
 

@@ -28,7 +28,10 @@ public sealed class MessageSeriesTests : IDisposable
         };
         _listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => _values[instrument.Name] = value);
         _listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
-            _values.AddOrUpdate($"{instrument.Name} {tags.ToArray().FirstOrDefault(static tag => tag.Key == "error.type").Value}".Trim(), 1, static (_, count) => count + 1));
+            _values.AddOrUpdate(
+                $"{instrument.Name} {tags.ToArray().FirstOrDefault(static tag => tag.Key == "error.type").Value}".Trim(),
+                1,
+                static (_, count) => count + 1));
         _listener.Start();
         (_a, _b) = (_cluster.Add([]), _cluster.Add([]));
         _cluster.Nodes.ForEach(static node => node.Meter.Begin(node.Id));
@@ -45,7 +48,10 @@ public sealed class MessageSeriesTests : IDisposable
     [Fact]
     public async Task Histograms_get_every_failure_and_a_sample_of_a_burst()
     {
-        await _cluster.Run(_b.Topics.SubscribeAsync<int>("t", static (number, _, _) => number % 400 == 399 ? throw new InvalidOperationException() : default, cancellationToken: Token));
+        await _cluster.Run(_b.Topics.SubscribeAsync<int>(
+            "t",
+            static (number, _, _) => number % 400 == 399 ? throw new InvalidOperationException() : default,
+            cancellationToken: Token));
         await PublishAsync(Count);
 
         _listener.RecordObservableInstruments();
@@ -61,7 +67,8 @@ public sealed class MessageSeriesTests : IDisposable
         await PublishAsync(100);
         Assert.Equal(100, _values["messaging.client.operation.duration"]);
 
-        Task PublishAsync(int count) => _cluster.Run(Task.WhenAll(Enumerable.Range(0, count).Select(i => _a.Topics.PublishAsync("t", i, cancellationToken: Token).AsTask())));
+        Task PublishAsync(int count) =>
+            _cluster.Run(Task.WhenAll(Enumerable.Range(0, count).Select(i => _a.Topics.PublishAsync("t", i, cancellationToken: Token).AsTask())));
     }
 
     [Fact]

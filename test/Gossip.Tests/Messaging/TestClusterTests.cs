@@ -34,7 +34,11 @@ public class TestClusterTests
         using var timer = cluster.Clock.CreateTimer(static _ => { }, null, TimeSpan.FromDays(1), Timeout.InfiniteTimeSpan);
         var (ended, release, count) = (new TaskCompletionSource<long>(), new TaskCompletionSource(), 0);
         var sending = cluster.Nodes[0].Messages.SendAsync(
-            Target.Node(cluster.Nodes[1].Id), MessagingCluster.Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: TestContext.Current.CancellationToken).AsTask();
+            Target.Node(cluster.Nodes[1].Id),
+            MessagingCluster.Type,
+            MessagePayload.FromBytes(new byte[1]),
+            cancellationToken: TestContext.Current.CancellationToken)
+                .AsTask();
 
         // Without the test's execution context, like a thread that loses its core just before it reaches the caller.
         sending.GetAwaiter().UnsafeOnCompleted(() =>

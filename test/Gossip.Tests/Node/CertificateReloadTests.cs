@@ -50,7 +50,8 @@ public sealed class CertificateReloadTests : IDisposable
         Assert.Equal("fourth", await SeenAsync(node));
 
         member.Messages.Handle(MessageTypeNumber.FirstUser, static (_, _) => default);
-        Assert.True((await node.Messages.SendAsync(Target.All, MessageTypeNumber.FirstUser, MessagePayload.FromText("still there?"), cancellationToken: Cancel)).Succeeded);
+        Assert.True((await node.Messages.SendAsync(
+            Target.All, MessageTypeNumber.FirstUser, MessagePayload.FromText("still there?"), cancellationToken: Cancel)).Succeeded);
         Assert.Equal(0, counters.ConnectionsClosed.Value);
     }
 
@@ -100,7 +101,12 @@ public sealed class CertificateReloadTests : IDisposable
     {
         using var certificate = Authority.Issue();
         using var key = System.Security.Cryptography.ECDsa.Create();
-        foreach (var (name, pem) in new[] { ("certificate", certificate.ExportCertificatePem()), ("key", key.ExportPkcs8PrivateKeyPem()), ("authorities", Authority.Root.ExportCertificatePem()) })
+        foreach (var (name, pem) in new[]
+        {
+            ("certificate", certificate.ExportCertificatePem()),
+            ("key", key.ExportPkcs8PrivateKeyPem()),
+            ("authorities", Authority.Root.ExportCertificatePem()),
+        })
         {
             string[] lines = ["a comment", .. pem.Split('\n')];
             lines[index] = name == damaged ? inserted + lines[index] : lines[index];

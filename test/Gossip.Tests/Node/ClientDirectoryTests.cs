@@ -117,7 +117,9 @@ public sealed class ClientDirectoryTests
         links.Remove(new ClosedConnection());
 
         var patient = new SendOptions { Timeout = TimeSpan.FromMinutes(5) };
-        var result = await cluster.RunAsync(cluster["a"].Messages.SendAsync(Target.Clients, MessageTypeNumber.FirstUser, MessagePayload.Empty, patient, Token).AsTask(), Token);
+        var result = await cluster.RunAsync(
+            cluster["a"].Messages.SendAsync(Target.Clients, MessageTypeNumber.FirstUser, MessagePayload.Empty, patient, Token).AsTask(),
+            Token);
         Assert.Equal(SendOutcome.NoHandler, Assert.Single(result.Targets).Outcome);
     }
 

@@ -96,7 +96,8 @@ public class ClientTests
 
         await client.StopAsync(Token);
         await Awaiting.UntilAsync(async () =>
-            (await last.Messages.SendAsync(Target.Node(id), Type, MessagePayload.FromText("gone"), cancellationToken: Token)).Targets[0].Outcome == SendOutcome.Unreachable);
+            (await last.Messages.SendAsync(Target.Node(id), Type, MessagePayload.FromText("gone"), cancellationToken: Token)).Targets[0].Outcome
+            == SendOutcome.Unreachable);
     }
 
     [Fact]

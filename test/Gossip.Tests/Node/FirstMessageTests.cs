@@ -37,7 +37,9 @@ public sealed class FirstMessageTests : IDisposable
 
         await using var third = await StartAsync("third", seed);
         var result = await third.Topics.PublishAsync("news.today", Type, MessagePayload.Empty, cancellationToken: TestContext.Current.CancellationToken);
-        Assert.Equal([(seed.Id, SendOutcome.Handled), (second.Id, SendOutcome.Handled)], result.Targets.Select(static target => (target.Target.Id, target.Outcome)).OrderBy(target => target.Id == second.Id));
+        Assert.Equal(
+            [(seed.Id, SendOutcome.Handled), (second.Id, SendOutcome.Handled)],
+            result.Targets.Select(static target => (target.Target.Id, target.Outcome)).OrderBy(target => target.Id == second.Id));
     }
 
     public void Dispose() => _absent.Dispose();

@@ -49,7 +49,8 @@ public class FormationTests
         await using var cluster = new LocalCluster();
         try
         {
-            await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => cluster.AddAsync(new GossipOptions { ClusterName = cluster.Name, Profile = GossipProfile.Local })));
+            await Task.WhenAll(
+                Enumerable.Range(0, 20).Select(_ => cluster.AddAsync(new GossipOptions { ClusterName = cluster.Name, Profile = GossipProfile.Local })));
         }
         catch (GossipBindException e) when (DeveloperPorts.All(IsTaken))
         {
@@ -75,7 +76,9 @@ public class FormationTests
         await cluster.FormedAsync();
 
         Assert.True(hidden.RuntimeOrNull!.Transport.LocalEndpoint.IsUnspecified);
-        Assert.All(cluster.Nodes, node => Assert.Equal($"127.0.0.1:{hidden.RuntimeOrNull!.Transport.LocalEndpoint.Port}", LocalCluster.Sees(node, hidden).Address.ToString()));
+        Assert.All(
+            cluster.Nodes,
+            node => Assert.Equal($"127.0.0.1:{hidden.RuntimeOrNull!.Transport.LocalEndpoint.Port}", LocalCluster.Sees(node, hidden).Address.ToString()));
         Assert.Equal(NodeId.Derive(cluster.Name, LocalCluster.Address(hidden)), hidden.Id);
     }
 
@@ -90,7 +93,8 @@ public class FormationTests
         Assert.Equal(MemberState.Alive, early.View.Local.State);
 
         var second = await cluster.AddAsync(cluster.Options(options => options.BindAddress = address));
-        await Awaiting.UntilAsync(() => LocalCluster.Sees(early, second).State == MemberState.Alive && LocalCluster.Sees(second, early).State == MemberState.Alive);
+        await Awaiting.UntilAsync(
+            () => LocalCluster.Sees(early, second).State == MemberState.Alive && LocalCluster.Sees(second, early).State == MemberState.Alive);
     }
 
     /// <summary>An empty variable in place of the seeds looks like a first node, which has none.</summary>

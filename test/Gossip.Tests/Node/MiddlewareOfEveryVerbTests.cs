@@ -17,8 +17,10 @@ public sealed class MiddlewareOfEveryVerbTests
     private static Dictionary<string, Func<GossipNode, GossipNode, Task>> Actions { get; } = new()
     {
         ["send"] = async (a, b) => Assert.True((await a.Messages.SendAsync(Target.Node(b.Id), Type, Text, cancellationToken: Token)).Succeeded),
-        ["broadcast"] = async (a, _) => Assert.True((await a.Messages.SendAsync(Target.All, Type, Text, new SendOptions { Delivery = Delivery.BestEffort }, Token)).Succeeded),
-        ["request"] = async (a, b) => Assert.Equal("reply, changed on its way", (await a.Messages.RequestAsync(b.Id, Type, Text, cancellationToken: Token)).ReadText()),
+        ["broadcast"] = async (a, _) =>
+            Assert.True((await a.Messages.SendAsync(Target.All, Type, Text, new SendOptions { Delivery = Delivery.BestEffort }, Token)).Succeeded),
+        ["request"] = async (a, b) =>
+            Assert.Equal("reply, changed on its way", (await a.Messages.RequestAsync(b.Id, Type, Text, cancellationToken: Token)).ReadText()),
         ["publish"] = async (a, _) => Assert.Single((await a.Topics.PublishAsync("news", Type, Text, cancellationToken: Token)).Targets),
         ["stream"] = async (a, b) =>
         {

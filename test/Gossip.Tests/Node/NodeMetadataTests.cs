@@ -64,7 +64,13 @@ public class NodeMetadataTests
         await node.StartAsync(Token);
 
         Assert.Equal(4, logs.Count("was not replaced by its value"));
-        foreach (var warning in new[] { "Tags is '$ROLE'", "Tags is 'zone-${ZONE}', in which ${ZONE} was", "Metadata:pod is '$(POD_NAME)'", "Table.Zone is '%ZONE%'" })
+        foreach (var warning in new[]
+        {
+            "Tags is '$ROLE'",
+            "Tags is 'zone-${ZONE}', in which ${ZONE} was",
+            "Metadata:pod is '$(POD_NAME)'",
+            "Table.Zone is '%ZONE%'",
+        })
         {
             Assert.Equal(1, logs.Count(warning));
         }

@@ -18,7 +18,8 @@ public sealed class NodeNameTests
         await using var cluster = new LocalCluster();
         var web = await cluster.AddAsync(static options => options.NodeId = "web-1");
         var log = new LogLines();
-        await using var other = await GossipNode.StartAsync(cluster.Options(options => options.Seeds.Add(LocalCluster.Address(web))), log, cancellationToken: Token);
+        await using var other = await GossipNode.StartAsync(
+            cluster.Options(options => options.Seeds.Add(LocalCluster.Address(web))), log, cancellationToken: Token);
         await Awaiting.UntilAsync(() => log.Lines.Any(static line => line.Contains("Member web-1@", StringComparison.Ordinal)));
 
         var error = await Assert.ThrowsAsync<NoHandlerException>(() => other.Streams.OpenAsync(web.Id, 200, cancellationToken: Token));
@@ -27,7 +28,9 @@ public sealed class NodeNameTests
         Assert.Equal(("web-1", 0, 0), (member.Name, member.Tags.Count, member.Metadata.Count));
         Assert.StartsWith("web-1@", error.Message, StringComparison.Ordinal);
         Assert.Contains(log.Lines, line => line.Contains($"Gossip node {Environment.MachineName}:{other.View.Local.Address.Port}@", StringComparison.Ordinal));
-        Assert.DoesNotContain(log.Lines, line => line.Contains(web.Id.Prefix, StringComparison.Ordinal) || line.Contains(other.Id.Prefix, StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            log.Lines,
+            line => line.Contains(web.Id.Prefix, StringComparison.Ordinal) || line.Contains(other.Id.Prefix, StringComparison.Ordinal));
         Assert.Equal(web.Id, NodeId.Parse(web.Id.ToString()));
     }
 

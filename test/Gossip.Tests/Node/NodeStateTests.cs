@@ -112,7 +112,9 @@ public class NodeStateTests
         var changes = all.Where(change => change.Member.Id == b.Id).ToList();
         Assert.Equal((ClusterChangeKind.Added, null, MemberState.Alive), (changes[0].Kind, changes[0].Previous, changes[0].Current!.State));
         Assert.Contains(changes, change => change.Kind == ClusterChangeKind.Updated && !change.Previous!.HasTag("web") && change.Current!.HasTag("web"));
-        Assert.Contains(changes, change => change.Kind == ClusterChangeKind.StateChanged && change.Previous!.State != MemberState.Dead && change.Current!.State == MemberState.Dead);
+        Assert.Contains(
+            changes,
+            change => change.Kind == ClusterChangeKind.StateChanged && change.Previous!.State != MemberState.Dead && change.Current!.State == MemberState.Dead);
         Assert.All(changes.Skip(1).Zip(changes), pair => Assert.Same(pair.Second.Current, pair.First.Previous));
         Assert.Equal(MemberState.Left, all[^1].Current!.State);
     }

@@ -145,7 +145,8 @@ public sealed class OperatorRequestTests
     [Fact]
     public async Task Hand_over_is_refused_without_AllowUpdates_and_for_a_lock()
     {
-        await using var cluster = await MemoryNodes.StartAsync(["a", "b"], static options => options.AllowUpdates = options.NodeId == "b", cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(
+            ["a", "b"], static options => options.AllowUpdates = options.NodeId == "b", cancellationToken: Token);
         var client = await AddClientAsync(cluster, "tool");
         ConcurrentQueue<string> steps = [];
         await LeadAsync(cluster, await AddClientAsync(cluster, "job"), "job", steps);
@@ -159,7 +160,8 @@ public sealed class OperatorRequestTests
         Assert.True(held.IsHeld);
 
         async Task<string> RefusalAsync(string name) =>
-            (await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.RunAsync(client.Locks.RequestHandOverAsync(name, cancellationToken: Token), Token))).Message;
+            (await Assert.ThrowsAsync<RequestRefusedException>(
+                () => cluster.RunAsync(client.Locks.RequestHandOverAsync(name, cancellationToken: Token), Token))).Message;
     }
 
     [Fact]
@@ -180,14 +182,16 @@ public sealed class OperatorRequestTests
     private static async Task<GossipNode> AddClientAsync(GossipTestCluster cluster, string name)
     {
         var client = await cluster.AddAsync(name, static options => options.Client = true, Token);
-        await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.Options.Client || client.View.Find(node.Id) is not null), cancellationToken: Token);
+        await cluster.UntilAsync(
+            () => cluster.Nodes.Values.All(node => node.Options.Client || client.View.Find(node.Id) is not null), cancellationToken: Token);
         return client;
     }
 
     private static async Task<Answer> AskAsync(GossipTestCluster cluster, GossipNode from, string to, int type, byte[] payload) =>
         (await cluster.RunAsync(from.Messages.Service.AskAsync(cluster.IdOf(to), type, MessagePayload.FromBytes(payload), Token), Token)).Answer;
 
-    private static async Task<HealthStatus> HealthAsync(GossipNode node) => (await new GossipHealthCheck(node).CheckHealthAsync(new HealthCheckContext(), Token)).Status;
+    private static async Task<HealthStatus> HealthAsync(GossipNode node) =>
+        (await new GossipHealthCheck(node).CheckHealthAsync(new HealthCheckContext(), Token)).Status;
 
     /// <summary>Makes a node a candidate whose work needs half a second to end, and waits until the voters have its request.</summary>
     private static async Task LeadAsync(GossipTestCluster cluster, GossipNode node, string name, ConcurrentQueue<string> steps)

@@ -19,7 +19,11 @@ public sealed class RemoteExplanationsTests
     };
 
     private static readonly Explanation Told = new(
-        Subject, new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero), [new Evidence(new DateTimeOffset(2026, 1, 2, 3, 4, 4, TimeSpan.Zero), EvidenceKind.StreamProbeRefused, new NodeId(8))], [new NodeId(8), new NodeId(9)], new NodeId(9));
+        Subject,
+        new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero),
+        [new Evidence(new DateTimeOffset(2026, 1, 2, 3, 4, 4, TimeSpan.Zero), EvidenceKind.StreamProbeRefused, new NodeId(8))],
+        [new NodeId(8), new NodeId(9)],
+        new NodeId(9));
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

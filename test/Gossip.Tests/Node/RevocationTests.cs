@@ -19,7 +19,8 @@ public sealed class RevocationTests
     [InlineData(X509RevocationMode.Online, true, false, JoinFailure.None, "")]
     [InlineData(X509RevocationMode.Online, true, true, JoinFailure.CertificateRefused, "is revoked")]
     [InlineData(X509RevocationMode.Online, false, false, JoinFailure.CertificateRefused, "Tls.RevocationMode")]
-    public async Task Revoked_certificate_is_refused_where_the_option_says_so(X509RevocationMode mode, bool hasList, bool isRevoked, JoinFailure failure, string told)
+    public async Task Revoked_certificate_is_refused_where_the_option_says_so(
+        X509RevocationMode mode, bool hasList, bool isRevoked, JoinFailure failure, string told)
     {
         var authority = new TestAuthority("revoking");
         using var server = new TcpListener(IPAddress.Loopback, 0);

@@ -31,9 +31,11 @@ public sealed class SeparatedMembersTests
             new HandlerOptions { Ordering = MessageOrdering.BySender });
         far.Messages.HandleRequest(Type, (context, _) => new(MessagePayload.FromText($"re: {context.ReadText()}")));
 
-        var sends = Enumerable.Range(0, Messages).Select(i => near.Messages.SendAsync(Target.Node(far.Id), Type, MessagePayload.FromText($"{i}"), Patient, Token).AsTask());
+        var sends = Enumerable.Range(0, Messages)
+            .Select(i => near.Messages.SendAsync(Target.Node(far.Id), Type, MessagePayload.FromText($"{i}"), Patient, Token).AsTask());
         var results = await Task.WhenAll(sends).InTime();
-        var reply = await near.Messages.RequestAsync(far.Id, Type, MessagePayload.FromText("there?"), new RequestOptions { Timeout = Patient.Timeout }, Token).InTime();
+        var reply =
+            await near.Messages.RequestAsync(far.Id, Type, MessagePayload.FromText("there?"), new RequestOptions { Timeout = Patient.Timeout }, Token).InTime();
 
         Assert.All(results, result => Assert.True(result.Succeeded, $"{result.Targets[0]}"));
         Assert.Equal(Enumerable.Range(0, Messages), handled);
@@ -49,7 +51,10 @@ public sealed class SeparatedMembersTests
         var (near, middle, far) = await DivideAsync(cluster, relayBytes: 0);
         far.Messages.Handle(Type, (_, _) => default);
 
-        var result = await near.Messages.SendAsync(Target.Node(far.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromSeconds(1) }, Token).AsTask().InTime();
+        var result = await near.Messages
+            .SendAsync(Target.Node(far.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromSeconds(1) }, Token)
+            .AsTask()
+            .InTime();
 
         Assert.False(result.Succeeded);
         Assert.Equal(0, middle.Messages.Service.Counters.Relayed.Value);

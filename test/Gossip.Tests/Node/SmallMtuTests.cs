@@ -18,7 +18,9 @@ public sealed class SmallMtuTests
     [Fact]
     [Long]
     public Task Messages_of_all_sizes_arrive() => NetworkNamespace.RunAsync(
-        typeof(SmallMtuTests), nameof(With_a_small_mtu), "ip link set lo mtu 1280 && ip6tables --wait --table mangle --append PREROUTING --match frag --jump DROP");
+        typeof(SmallMtuTests),
+        nameof(With_a_small_mtu),
+        "ip link set lo mtu 1280 && ip6tables --wait --table mangle --append PREROUTING --match frag --jump DROP");
 
     internal static async Task With_a_small_mtu()
     {

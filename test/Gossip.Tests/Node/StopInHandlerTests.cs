@@ -40,7 +40,9 @@ public class StopInHandlerTests
         using var stream = stopped.Streams.Handle(Type, async (_, _) => await StopAsync());
         await using var topic = await stopped.Topics.SubscribeAsync("stop", async (_, _) => await StopAsync(), cancellationToken: Token);
 
-        var waitsForSlow = sender.Messages.SendAsync(Target.Node(stopped.Id), Type + 1, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromMinutes(1) }, Token).AsTask();
+        var waitsForSlow = sender.Messages
+            .SendAsync(Target.Node(stopped.Id), Type + 1, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromMinutes(1) }, Token)
+            .AsTask();
         await isSlowRunning.Task.InTime();
         Task sending = kind switch
         {
@@ -54,7 +56,9 @@ public class StopInHandlerTests
         slow.SetResult();
         Assert.False(await isSlowCutOff.Task.InTime());
         Assert.True(await _ended.Task.InTime());
-        await Task.WhenAll(waitsForSlow, sending).ContinueWith(static _ => { }, Token, TaskContinuationOptions.None, TaskScheduler.Default).InTime(); // the answers race with the leave message
+
+        // The answers race with the leave message.
+        await Task.WhenAll(waitsForSlow, sending).ContinueWith(static _ => { }, Token, TaskContinuationOptions.None, TaskScheduler.Default).InTime();
 
         async Task StopAsync()
         {

@@ -14,7 +14,9 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
-/// <summary>What is specific to TLS: required certificates, the node ids that they prove, and datagrams. Most refusals are in <see cref="RefusedNodeTests"/>.</summary>
+/// <summary>
+/// What is specific to TLS: required certificates, the node ids that they prove, and datagrams. Most refusals are in <see cref="RefusedNodeTests"/>.
+/// </summary>
 [Real]
 public sealed class TlsTests
 {
@@ -85,8 +87,11 @@ public sealed class TlsTests
         // It introduces itself correctly, and then sends a leave message in the name of the other node.
         var links = new TlsLinks(Authority.Options(Authority.Issue(node: One)), NullLogger.Instance) { Self = One };
         await using var rogue = LoopbackNode.Start(options => options with { Dialer = links.Dial });
-        var farewell = new MemberStatement { Subject = member.Instance, State = MemberState.Left, Endpoint = before.Endpoint, Incarnation = before.Incarnation + 1 };
-        rogue.Transport.TrySendFrame(NodeEndpoint.From(host.View.Local.Address), TestPacket.Of(member.Instance, (ref WireWriter writer) => farewell.Write(ref writer), host.Runtime.Identity.ClusterHash));
+        var farewell =
+            new MemberStatement { Subject = member.Instance, State = MemberState.Left, Endpoint = before.Endpoint, Incarnation = before.Incarnation + 1 };
+        rogue.Transport.TrySendFrame(
+            NodeEndpoint.From(host.View.Local.Address),
+            TestPacket.Of(member.Instance, (ref WireWriter writer) => farewell.Write(ref writer), host.Runtime.Identity.ClusterHash));
 
         await rogue.Sink.Disconnects.NextAsync();
         await logs.FirstAsync($"Node {One} at 127.0.0.1");

@@ -22,7 +22,11 @@ public sealed class UpgradeTests
         await b.SeesAsync(a.Id, MemberState.Alive);
         Assert.Equal(new ProtocolVersions(1, 2), old.View.Find(a.Id)!.Protocol);
         Assert.Equal(
-            ["key-changes", "receipt-rows", "coordination", "subscription-changes", "lanes", "large-store", "probe-bypass", "silo-messages", "lifelines", "large-contexts", "agreement-bypass"], a.View.Find(old.Id)!.Features);
+            [
+                "key-changes", "receipt-rows", "coordination", "subscription-changes", "lanes", "large-store",
+                "probe-bypass", "silo-messages", "lifelines", "large-contexts", "agreement-bypass",
+            ],
+            a.View.Find(old.Id)!.Features);
         Assert.All(new[] { old, a, b }, node => Assert.Equal(1, node.ProtocolVersion));
         await TalkAsync(a, old);
         await TalkAsync(old, b);
@@ -41,7 +45,8 @@ public sealed class UpgradeTests
     {
         await Awaiting.UntilAsync(() => from.View.Find(to.Id) is { State: MemberState.Alive });
         using var handler = to.Messages.HandleRequest(Type, (context, _) => ValueTask.FromResult(context.Payload));
-        var reply = await from.Messages.RequestAsync(to.Id, Type, MessagePayload.FromText("heard?"), new RequestOptions { IsIdempotent = true, Timeout = TimeSpan.FromSeconds(20) }, Cancellation);
+        var reply = await from.Messages.RequestAsync(
+            to.Id, Type, MessagePayload.FromText("heard?"), new RequestOptions { IsIdempotent = true, Timeout = TimeSpan.FromSeconds(20) }, Cancellation);
         Assert.Equal("heard?", reply.ReadText());
     }
 }

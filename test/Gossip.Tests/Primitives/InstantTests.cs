@@ -6,7 +6,10 @@ namespace Gossip.Tests.Primitives;
 public sealed class InstantTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-    private static readonly long[] Edges = [long.MinValue, long.MinValue + 1, -TimeSpan.TicksPerDay, -1, 0, 1, TimeSpan.TicksPerDay, long.MaxValue - 1, long.MaxValue];
+    private static readonly long[] Edges =
+    [
+        long.MinValue, long.MinValue + 1, -TimeSpan.TicksPerDay, -1, 0, 1, TimeSpan.TicksPerDay, long.MaxValue - 1, long.MaxValue,
+    ];
 
     [Fact]
     public void Duration_moves_a_time_and_two_times_give_it_back()

@@ -37,7 +37,8 @@ public sealed class UntrustedTextTests
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var request = b.Messages.HandleRequest(Type, (_, _) => throw new InvalidOperationException(Nasty));
         using var message = b.Messages.Handle(Type, (_, _) => throw new InvalidOperationException(Nasty));
-        var error = await Assert.ThrowsAsync<RemoteHandlerException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
+        var error = await Assert.ThrowsAsync<RemoteHandlerException>(
+            () => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
         Assert.Equal(Clean, error.RemoteMessage);
         Assert.EndsWith(Clean, error.Message, StringComparison.Ordinal);
         var result = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
@@ -50,7 +51,9 @@ public sealed class UntrustedTextTests
     {
         var utf8 = System.Text.Encoding.UTF8.GetBytes(Nasty);
         Assert.Equal(Clean, StreamEnd.FromWire((int)StreamAbortReason.Aborted, utf8).Text);
-        Assert.Equal($"x: Refused ({Clean})", SendResult.Describe(default, SendOutcome.Refused, Nasty).Replace($"{default(NodeInstance)}", "x", StringComparison.Ordinal));
+        Assert.Equal(
+            $"x: Refused ({Clean})",
+            SendResult.Describe(default, SendOutcome.Refused, Nasty).Replace($"{default(NodeInstance)}", "x", StringComparison.Ordinal));
     }
 
     /// <summary>The error of a connection can quote what a web server answered.</summary>
@@ -61,7 +64,11 @@ public sealed class UntrustedTextTests
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Faults = new Faults { Full = 1 };
         a.ConnectionError = new IOException(Nasty);
-        var result = await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[a.MaxDatagramSize]), new SendOptions { Delivery = Delivery.BestEffort }, Token).AsTask());
+        var result = await cluster.Run(
+            a.Messages
+                .SendAsync(
+                    Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[a.MaxDatagramSize]), new SendOptions { Delivery = Delivery.BestEffort }, Token)
+                .AsTask());
         Assert.Equal((SendOutcome.Unreachable, Clean), (result.Targets[0].Outcome, result.Targets[0].Error));
     }
 
@@ -81,7 +88,8 @@ public sealed class UntrustedTextTests
     public void Payload_error_contains_no_line_breaks()
     {
         var payload = new MessagePayload(PayloadKind.Json, System.Text.Encoding.UTF8.GetBytes("{\"a\\nb\":\"c\"}"));
-        var error = Assert.Throws<PayloadException>(() => JsonCodec.Default.Decode<Dictionary<string, int>>(payload.Encoded, ForeignTextJson.Default.DictionaryStringInt32));
+        var error = Assert.Throws<PayloadException>(
+            () => JsonCodec.Default.Decode<Dictionary<string, int>>(payload.Encoded, ForeignTextJson.Default.DictionaryStringInt32));
         for (Exception? each = error; each is not null; each = each.InnerException)
         {
             Assert.DoesNotContain('\n', each.Message);

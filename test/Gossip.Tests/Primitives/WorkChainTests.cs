@@ -32,7 +32,10 @@ public class WorkChainTests
     public async Task Only_the_first_of_several_blocking_calls_costs_the_long_patience()
     {
         var blocked = 0;
-        var chain = new WorkChain(TimeProvider.System) { WatchdogDelay = _ => Volatile.Read(ref blocked) < 2 ? TimeSpan.FromMilliseconds(10) : Timeout.InfiniteTimeSpan };
+        var chain = new WorkChain(TimeProvider.System)
+        {
+            WatchdogDelay = _ => Volatile.Read(ref blocked) < 2 ? TimeSpan.FromMilliseconds(10) : Timeout.InfiniteTimeSpan,
+        };
         var isTrusted = false;
         while (!isTrusted)
         {

@@ -26,7 +26,10 @@ public sealed partial class KubernetesPageTests
     }
 
     private static List<Call> ReadCalls() =>
-        [.. ManualCall().Matches(RepositoryFile.Read("test", "kubernetes", "run")).Select(static call => new Call(call.Groups["heading"].Value, call.Groups["end"].Value))];
+        [
+            .. ManualCall().Matches(RepositoryFile.Read("test", "kubernetes", "run"))
+                .Select(static call => new Call(call.Groups["heading"].Value, call.Groups["end"].Value)),
+        ];
 
     private static List<Command> ReadCommands()
     {

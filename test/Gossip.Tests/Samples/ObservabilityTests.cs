@@ -19,20 +19,25 @@ public sealed partial class ObservabilityTests
     [Fact]
     public async Task Every_panel_and_alert_has_data()
     {
-        var prometheus = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(static folder => Path.Combine(folder, "prometheus")).FirstOrDefault(File.Exists);
+        var prometheus = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Select(static folder => Path.Combine(folder, "prometheus"))
+            .FirstOrDefault(File.Exists);
         Skipping.Unless(prometheus is not null, "There is no prometheus on PATH. On Debian: apt-get install prometheus.");
         var ports = FreePorts.Find(2);
         var (metrics, server) = (Local(ports[0]), Local(ports[1]));
         var folder = Directory.CreateTempSubdirectory("gossip-prometheus-");
         try
         {
-            File.WriteAllText(Path.Combine(folder.FullName, "prometheus.yml"), Read("prometheus.yml").Replace("nodes:9464", metrics, StringComparison.Ordinal).Replace("5s", "1s", StringComparison.Ordinal));
+            File.WriteAllText(
+                Path.Combine(folder.FullName, "prometheus.yml"),
+                Read("prometheus.yml").Replace("nodes:9464", metrics, StringComparison.Ordinal).Replace("5s", "1s", StringComparison.Ordinal));
             File.WriteAllText(Path.Combine(folder.FullName, "alerts.yml"), Read("alerts.yml"));
             await using var sample = SampleProcess.Start("Observability", "--urls", $"http://{metrics}");
             await sample.WhenAsync(static output => output.Contains("ready", StringComparison.Ordinal));
             await using var reader = TestProcess.Start(
                 prometheus,
-                "--config.file", Path.Combine(folder.FullName, "prometheus.yml"), "--storage.tsdb.path", Path.Combine(folder.FullName, "data"), "--web.listen-address", server);
+                "--config.file", Path.Combine(folder.FullName, "prometheus.yml"), "--storage.tsdb.path",
+                Path.Combine(folder.FullName, "data"), "--web.listen-address", server);
             await reader.WhenAsync(static output => output.Contains("ready to receive web requests", StringComparison.Ordinal));
 
             using var client = new HttpClient { BaseAddress = new Uri($"http://{server}") };
@@ -78,7 +83,10 @@ public sealed partial class ObservabilityTests
     private static async Task<bool> HasDataAsync(HttpClient client, string query)
     {
         using var answer = JsonDocument.Parse(await client.GetStringAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}", Token));
-        return answer.RootElement.GetProperty("data").GetProperty("result").EnumerateArray().Any(static sample => sample.GetProperty("value")[1].GetString() != "NaN");
+        return answer.RootElement.GetProperty("data")
+            .GetProperty("result")
+            .EnumerateArray()
+            .Any(static sample => sample.GetProperty("value")[1].GetString() != "NaN");
     }
 
     [GeneratedRegex(@"expr: (?<value>.*) [<>] [\d.]+$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]

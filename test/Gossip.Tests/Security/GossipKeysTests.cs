@@ -48,7 +48,12 @@ public class GossipKeysTests
     public void Keys_with_the_same_id_are_refused()
     {
         // With 255 ids a pair is among 256 keys for sure.
-        var pair = Enumerable.Range(0, 256).Select(_ => GossipKeys.Generate()).GroupBy(key => RingKey.Parse(key).Id).First(group => group.Count() > 1).Take(2).ToArray();
+        var pair = Enumerable.Range(0, 256)
+            .Select(_ => GossipKeys.Generate())
+            .GroupBy(key => RingKey.Parse(key).Id)
+            .First(group => group.Count() > 1)
+            .Take(2)
+            .ToArray();
         var error = Assert.Throws<GossipKeyException>(() => KeyRing.Parse(pair));
         Assert.Contains("Generate another key", error.Message, StringComparison.Ordinal);
         Assert.Single(KeyRing.Parse([pair[0], pair[0]]).Keys.ToArray());
@@ -97,7 +102,12 @@ public class GossipKeysTests
     [Fact]
     public void Keys_from_configuration_permit_a_bind_beyond_loopback()
     {
-        var settings = new Dictionary<string, string?> { ["Gossip:EncryptionKeys:0"] = SealBench.Key, ["Gossip:EncryptionKeys:1"] = SealBench.OtherKey, ["Gossip:BindAddress"] = "0.0.0.0:0" };
+        var settings = new Dictionary<string, string?>
+        {
+            ["Gossip:EncryptionKeys:0"] = SealBench.Key,
+            ["Gossip:EncryptionKeys:1"] = SealBench.OtherKey,
+            ["Gossip:BindAddress"] = "0.0.0.0:0",
+        };
         var options = new GossipOptions();
         new ConfigureGossipOptions(new ConfigurationBuilder().AddInMemoryCollection(settings).Build(), static () => null).Configure(options);
 
@@ -111,7 +121,15 @@ public class GossipKeysTests
         var options = new GossipOptions { EncryptionKeys = { SealBench.Key } };
         var node = GossipNode.Create(options);
         var ring = node.Keys.Ring;
-        string?[] texts = [options.ToString(), JsonSerializer.Serialize(node.Keys), JsonSerializer.Serialize(options.EncryptionKeys.Count), node.Keys.ToString(), ring.ToString(), ring.Primary!.ToString()];
+        string?[] texts =
+        [
+            options.ToString(),
+            JsonSerializer.Serialize(node.Keys),
+            JsonSerializer.Serialize(options.EncryptionKeys.Count),
+            node.Keys.ToString(),
+            ring.ToString(),
+            ring.Primary!.ToString(),
+        ];
         Assert.All(texts, text => Assert.DoesNotContain(SealBench.Key, text, StringComparison.OrdinalIgnoreCase));
 
         // The serializer of the framework, which structured loggers use.

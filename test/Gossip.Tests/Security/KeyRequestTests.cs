@@ -65,17 +65,19 @@ public sealed class KeyRequestTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
-    public void Key_order_parser_reads_or_refuses_any_bytes() => Fuzz.Run("key-order", [Install.Encode(), Use.Encode(), new KeyRequest(KeyAction.List, default).Encode()], Bound, Factor, static input =>
-    {
-        if (KeyRequest.TryRead(input, out var order, out var obstacle))
+    public void Key_order_parser_reads_or_refuses_any_bytes() =>
+        Fuzz.Run("key-order", [Install.Encode(), Use.Encode(), new KeyRequest(KeyAction.List, default).Encode()], Bound, Factor, static input =>
         {
-            Assert.True(order.Action is >= KeyAction.List and <= KeyAction.Remove);
-            Assert.Equal(order.Action == KeyAction.Install, order.Key is not null || obstacle is not null);
-        }
-    });
+            if (KeyRequest.TryRead(input, out var order, out var obstacle))
+            {
+                Assert.True(order.Action is >= KeyAction.List and <= KeyAction.Remove);
+                Assert.Equal(order.Action == KeyAction.Install, order.Key is not null || obstacle is not null);
+            }
+        });
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
-    public void Key_report_parser_reads_or_refuses_any_bytes() => Fuzz.Run("key-report", [KeyReport.Encode(SealBench.Ring(SealBench.Key, SealBench.OtherKey), true, "because")], Bound, Factor, static input =>
-        Assert.True(KeyReport.Read(input) is null or { Keys.Count: <= KeyRing.MaxKeys }));
+    public void Key_report_parser_reads_or_refuses_any_bytes() =>
+        Fuzz.Run("key-report", [KeyReport.Encode(SealBench.Ring(SealBench.Key, SealBench.OtherKey), true, "because")], Bound, Factor, static input =>
+            Assert.True(KeyReport.Read(input) is null or { Keys.Count: <= KeyRing.MaxKeys }));
 }

@@ -104,7 +104,10 @@ public sealed class KeyRotationTests
         b.Keys.Use(SealBench.OtherKey);
         var inUse = await Assert.ThrowsAsync<GossipKeyChangeException>(() => a.Keys.RemoveEverywhereAsync(SealBench.OtherKey, cancellationToken: Cancellation));
         Assert.Equal(b.Instance, Assert.Single(inUse.Members).Member);
-        Assert.Contains("is this node's primary key", (await Assert.ThrowsAsync<GossipKeyException>(() => a.Keys.RemoveEverywhereAsync(old, cancellationToken: Cancellation))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is this node's primary key",
+            (await Assert.ThrowsAsync<GossipKeyException>(() => a.Keys.RemoveEverywhereAsync(old, cancellationToken: Cancellation))).Message,
+            StringComparison.Ordinal);
 
         // With force it succeeds. Nodes that seal with the key keep it.
         var forced = await a.Keys.RemoveEverywhereAsync(SealBench.OtherKey, force: true, Cancellation);
@@ -128,7 +131,8 @@ public sealed class KeyRotationTests
         Assert.Contains("was refused", await logs.FirstAsync("asked this node to change its keys"), StringComparison.Ordinal);
 
         strict.Keys.Add(SealBench.OtherKey);
-        var refused = await Assert.ThrowsAsync<GossipKeyChangeException>(() => cluster[0].Keys.UseEverywhereAsync(SealBench.OtherKey, cancellationToken: Cancellation));
+        var refused = await Assert.ThrowsAsync<GossipKeyChangeException>(
+            () => cluster[0].Keys.UseEverywhereAsync(SealBench.OtherKey, cancellationToken: Cancellation));
         Assert.Contains("does not allow changes", refused.Message, StringComparison.Ordinal);
 
         // The strict node may still change the keys of others, and lists its own.
@@ -166,7 +170,8 @@ public sealed class KeyRotationTests
         // Its packets can be decrypted, because the old key is not removed yet. It cannot decrypt the answers.
         var result = Assert.Single(await late.JoinAsync([cluster[0].Address()], Cancellation));
         Assert.Equal(JoinFailure.KeyMismatch, result.Failure);
-        Assert.Contains("encrypts with a key that this node does not have. If keys were changed while this node was down", result.Error!.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "encrypts with a key that this node does not have. If keys were changed while this node was down", result.Error!.Message, StringComparison.Ordinal);
         Assert.Contains("put the current key first", await there.FirstAsync("was refused"), StringComparison.Ordinal);
         Assert.Contains(cluster[0].Keys.Primary!, await here.FirstAsync("cannot decrypt this node's packets"), StringComparison.Ordinal);
         Assert.Single(cluster[0].View.Members);
@@ -196,7 +201,8 @@ public sealed class KeyRotationTests
 
         // A request is answered with a refusal only.
         var order = new Gossip.Security.KeyRequest(Gossip.Security.KeyAction.List, default).Encode();
-        var (_, answer) = await a.Messages.Service.SendLibraryRequestAsync(b.Id, Gossip.Operations.KeyDistributor.KeyChangeMessageType, MessagePayload.FromBytes(order), TimeSpan.FromMilliseconds(50), Cancellation);
+        var (_, answer) = await a.Messages.Service.SendLibraryRequestAsync(
+            b.Id, Gossip.Operations.KeyDistributor.KeyChangeMessageType, MessagePayload.FromBytes(order), TimeSpan.FromMilliseconds(50), Cancellation);
         Assert.NotEqual(SendOutcome.Handled, answer.Outcome);
     }
 
@@ -208,7 +214,8 @@ public sealed class KeyRotationTests
         await cluster[0].Keys.AddEverywhereAsync(SealBench.OtherKey, Cancellation);
         await cluster.KillAsync(cluster[1]);
 
-        var silent = await Assert.ThrowsAsync<GossipKeyChangeException>(() => cluster[0].Keys.UseEverywhereAsync(SealBench.OtherKey, cancellationToken: Cancellation));
+        var silent = await Assert.ThrowsAsync<GossipKeyChangeException>(
+            () => cluster[0].Keys.UseEverywhereAsync(SealBench.OtherKey, cancellationToken: Cancellation));
         Assert.Contains("did not answer", silent.Message, StringComparison.Ordinal);
         Assert.NotNull(Assert.Single(silent.Members).Error);
     }
@@ -239,7 +246,12 @@ public sealed class KeyRotationTests
         await cluster.DisposeAsync();
 
         byte[] captured = [.. tapA.Captured, .. tapB.Captured];
-        byte[][] secrets = ["a-secret-message"u8.ToArray(), Gossip.Security.RingKey.Parse(SealBench.OtherKey).Bytes.ToArray(), Gossip.Security.RingKey.Parse(SealBench.Key).Bytes.ToArray()];
+        byte[][] secrets =
+        [
+            "a-secret-message"u8.ToArray(),
+            Gossip.Security.RingKey.Parse(SealBench.OtherKey).Bytes.ToArray(),
+            Gossip.Security.RingKey.Parse(SealBench.Key).Bytes.ToArray(),
+        ];
         Assert.NotEmpty(captured);
         Assert.All(secrets, secret => Assert.True(captured.AsSpan().IndexOf(secret) < 0));
     }
@@ -274,7 +286,12 @@ public sealed class KeyRotationTests
         {
             foreach (var node in cluster.Nodes)
             {
-                var reply = await client.Messages.RequestAsync(node.Id, Type, MessagePayload.FromText("still there?"), new RequestOptions { IsIdempotent = true, Timeout = TimeSpan.FromSeconds(20) }, Cancellation);
+                var reply = await client.Messages.RequestAsync(
+                    node.Id,
+                    Type,
+                    MessagePayload.FromText("still there?"),
+                    new RequestOptions { IsIdempotent = true, Timeout = TimeSpan.FromSeconds(20) },
+                    Cancellation);
                 Assert.Equal("still there?", reply.ReadText());
             }
         }

@@ -17,7 +17,15 @@ public sealed class KeyTextTests
     public void Key_of_each_aes_size_is_read_from_base64_and_hexadecimal(int size)
     {
         var bytes = Bytes[..size];
-        foreach (var text in new[] { Convert.ToBase64String(bytes), Convert.ToHexString(bytes), Convert.ToHexStringLower(bytes), "aes-256-gcm:" + Convert.ToBase64String(bytes), "AES-256-GCM: " + Convert.ToHexString(bytes), $"\"{Convert.ToBase64String(bytes)}\"\n" })
+        foreach (var text in new[]
+        {
+            Convert.ToBase64String(bytes),
+            Convert.ToHexString(bytes),
+            Convert.ToHexStringLower(bytes),
+            "aes-256-gcm:" + Convert.ToBase64String(bytes),
+            "AES-256-GCM: " + Convert.ToHexString(bytes),
+            $"\"{Convert.ToBase64String(bytes)}\"\n",
+        })
         {
             var key = RingKey.Parse(text);
             Assert.Equal(bytes, key.Bytes.ToArray());
@@ -50,7 +58,10 @@ public sealed class KeyTextTests
     [InlineData(null)]
     [InlineData("\n")]
     public void Missing_key_is_refused_with_the_places_to_check(string? text) =>
-        Assert.Contains("is empty, but needs 16, 24 or 32 bytes. If it comes from a variable", Assert.Throws<GossipKeyException>(() => RingKey.Parse(text)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is empty, but needs 16, 24 or 32 bytes. If it comes from a variable",
+            Assert.Throws<GossipKeyException>(() => RingKey.Parse(text)).Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public void Same_bytes_with_another_cipher_are_another_key()
@@ -126,7 +137,14 @@ public sealed class KeyTextTests
     [Long(IsPatient = true, IsSampled = true)]
     public void Key_parser_reads_or_refuses_any_text()
     {
-        string[] seeds = [SealBench.Key, SealBench.OtherKey, "chacha20-poly1305:" + SealBench.Key, "aes-256-gcm: " + SealBench.OtherKey, Convert.ToHexString(Bytes.AsSpan(0, 24))];
+        string[] seeds =
+        [
+            SealBench.Key,
+            SealBench.OtherKey,
+            "chacha20-poly1305:" + SealBench.Key,
+            "aes-256-gcm: " + SealBench.OtherKey,
+            Convert.ToHexString(Bytes.AsSpan(0, 24)),
+        ];
         var taken = 0;
         foreach (var text in MutatedText.Of(seeds))
         {

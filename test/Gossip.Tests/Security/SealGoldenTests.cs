@@ -12,8 +12,10 @@ public class SealGoldenTests
 {
     private const uint Boot = 0xa1b2c3d4;
 
-    private const string ChaCha20Packet = "670100cc" + "e7dcba08417ef8c2" + "000102030405060708090a0b0c0d0e0f" + "0000000000001122" + "a1b2c3d4" + "0000000000000001"
-        + "dec5c3bdcb66052e707c321921d6b6b4a7458df0745446bb420d64f513079ffd9fd067b4a691a9cd56fc3a23dea2761283eb5a1c75a7d06dc3f023fb" + "29d18a15b74cfa8171186a74084518ec";
+    private const string ChaCha20Packet =
+        "670100cc" + "e7dcba08417ef8c2" + "000102030405060708090a0b0c0d0e0f" + "0000000000001122" + "a1b2c3d4" + "0000000000000001"
+            + "dec5c3bdcb66052e707c321921d6b6b4a7458df0745446bb420d64f513079ffd9fd067b4a691a9cd56fc3a23dea2761283eb5a1c75a7d06dc3f023fb"
+            + "29d18a15b74cfa8171186a74084518ec";
 
     private static readonly byte[] Key = [.. Enumerable.Range(0x20, RingKey.Size).Select(value => (byte)value)];
 

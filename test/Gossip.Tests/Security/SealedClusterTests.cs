@@ -178,7 +178,8 @@ public sealed class SealedClusterTests
         // Around the limit, where a message becomes a frame.
         for (var size = 350; size <= 576; size++)
         {
-            Assert.True((await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[size]), BestEffort, cancellationToken: Cancellation)).Succeeded);
+            Assert.True((await a.Messages.SendAsync(
+                Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[size]), BestEffort, cancellationToken: Cancellation)).Succeeded);
         }
 
         Assert.Equal(0, a.Runtime.Sockets.Counters.Oversize.Value);

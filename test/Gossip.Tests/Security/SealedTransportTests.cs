@@ -212,7 +212,12 @@ public sealed class SealedTransportTests
         await using var b = new SealedEnd(GoldenPackets.B, [SealBench.Key]);
         using var datagrams = new SealBench(SealPath.Datagram);
         using var streams = new SealBench(SealPath.Stream);
-        byte[][] originals = [datagrams.Seal(SealBench.Packet(GoldenPackets.A)), streams.Seal(SealBench.Packet(GoldenPackets.A)), SealBench.Packet(GoldenPackets.A)];
+        byte[][] originals =
+        [
+            datagrams.Seal(SealBench.Packet(GoldenPackets.A)),
+            streams.Seal(SealBench.Packet(GoldenPackets.A)),
+            SealBench.Packet(GoldenPackets.A),
+        ];
         var random = new Random(7);
         using var stranger = await ConnectAsync(b);
         await stranger.SendAsync(Frame(streams.Seal(SealBench.Packet(GoldenPackets.A))), Cancellation);

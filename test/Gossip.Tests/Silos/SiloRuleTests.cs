@@ -10,8 +10,11 @@ public sealed class SiloRuleTests
     [Fact]
     public void Rule_agrees_with_the_table_of_the_manual_for_all_inputs()
     {
-        var table = RepositoryFile.Read("docs", "internals", "architecture.md").Split("| The silo announces | Orleans lists it as | State |\n")[1].Split("\n\n")[0];
-        var rows = table.Split('\n').Skip(1).Select(static row => row.Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)).ToList();
+        var table = RepositoryFile.Read("docs", "internals", "architecture.md")
+            .Split("| The silo announces | Orleans lists it as | State |\n")[1]
+            .Split("\n\n")[0];
+        var rows =
+            table.Split('\n').Skip(1).Select(static row => row.Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)).ToList();
         foreach (var announced in new[] { SiloState.Starting, SiloState.Serving, SiloState.Stopping })
         {
             foreach (var inOrleans in Enum.GetValues<MessageHostState>().Cast<MessageHostState?>().Append(null))

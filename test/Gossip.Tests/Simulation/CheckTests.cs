@@ -55,7 +55,10 @@ public sealed class CheckTests
     {
         var world = QuietWorld.WarmUp();
 
-        AssertViolates("view-history", "but told", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.View(0, 1), MemberState.Leaving, new Instant(world.Now))));
+        AssertViolates(
+            "view-history",
+            "but told",
+            () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.View(0, 1), MemberState.Leaving, new Instant(world.Now))));
     }
 
     [Fact]
@@ -63,7 +66,10 @@ public sealed class CheckTests
     {
         var world = QuietWorld.WarmUp();
 
-        AssertViolates("self-liveness", "holds itself Dead", () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.Nodes[0].Self, MemberState.Dead, new Instant(world.Now))));
+        AssertViolates(
+            "self-liveness",
+            "holds itself Dead",
+            () => world.Change(0, _ => world.Nodes[0].Engine!.Table.SetState(world.Nodes[0].Self, MemberState.Dead, new Instant(world.Now))));
     }
 
     [Fact]
@@ -173,7 +179,10 @@ public sealed class CheckTests
     [Fact]
     public void Facts_that_never_arrive_are_reported()
     {
-        var result = ScenarioRun.Play(new ColdStart(3), seed: 1, bug: world => world.Network.Tamper = PacketFilter.Discarding((kind, _, _) => kind == MessageKind.Facts));
+        var result = ScenarioRun.Play(
+            new ColdStart(3),
+            seed: 1,
+            bug: world => world.Network.Tamper = PacketFilter.Discarding((kind, _, _) => kind == MessageKind.Facts));
 
         Assert.Equal(ViewAgreement.Rule, result.Violation?.Rule);
         Assert.Contains("has the facts", result.Violation?.Message, StringComparison.Ordinal);

@@ -8,7 +8,8 @@ public sealed class CommandLineTests
     [Fact]
     public void Command_line_accepts_all_arguments()
     {
-        var command = CommandLine.Parse(["--seeds", "1", "--first-seed", "9", "--scenario", "loss", "--scenario", "crash", "--jobs", "3", "--trace", "--each"], out _);
+        var command =
+            CommandLine.Parse(["--seeds", "1", "--first-seed", "9", "--scenario", "loss", "--scenario", "crash", "--jobs", "3", "--trace", "--each"], out _);
 
         Assert.NotNull(command);
         Assert.Equal((1, 9UL, 3, true, true), (command.Seeds, command.FirstSeed, command.Jobs, command.Trace, command.Each));

@@ -19,10 +19,12 @@ public sealed class ProtectionTests
     public void Crash_is_detected_too_late_without_confirmations() => AssertNoticed("lone-crashes", Protection.Confirmations, LoneCrashes.SwiftDetection);
 
     [Fact]
-    public void Node_that_cannot_send_accuses_others_without_local_health() => AssertNoticed("sick-sender", Protection.Awareness, SickSender.RashAccusations, SeedsOfSickSender);
+    public void Node_that_cannot_send_accuses_others_without_local_health() =>
+        AssertNoticed("sick-sender", Protection.Awareness, SickSender.RashAccusations, SeedsOfSickSender);
 
     [Fact]
-    public void Member_that_was_away_misses_broadcasts_without_digests() => AssertNoticed("broadcasts", Protection.BroadcastDigests, BroadcastRepairScenario.Coverage);
+    public void Member_that_was_away_misses_broadcasts_without_digests() =>
+        AssertNoticed("broadcasts", Protection.BroadcastDigests, BroadcastRepairScenario.Coverage);
 
     private static void AssertNoticed(string scenario, Protection without, string rule, int seeds = Seeds)
     {

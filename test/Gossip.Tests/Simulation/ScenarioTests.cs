@@ -28,7 +28,8 @@ public sealed class ScenarioTests
     /// <summary>A sample leaves out the scenarios of which even one seed takes long.</summary>
     public static TheoryData<string> Names =>
     [
-        .. Scenario.All.Where(scenario => !scenario.Value().OnDemand && (LongAttribute.IsWanted || Seeds.GetValueOrDefault(scenario.Key) != 1)).Select(scenario => scenario.Key),
+        .. Scenario.All.Where(scenario => !scenario.Value().OnDemand && (LongAttribute.IsWanted || Seeds.GetValueOrDefault(scenario.Key) != 1))
+            .Select(scenario => scenario.Key),
     ];
 
     [Theory]
@@ -44,7 +45,9 @@ public sealed class ScenarioTests
         Assert.Empty(campaign.Violations.Select(run => $"seed {run.Seed}, tick {run.EndedAt}: {run.Violation!.Message}"));
     }
 
-    /// <summary>With a fifth of the datagrams lost, messages of up to a megabyte reach each member once, if it is present during the window or joins within it.</summary>
+    /// <summary>
+    /// With a fifth of the datagrams lost, messages of up to a megabyte reach each member once, if it is present during the window or joins within it.
+    /// </summary>
     [Fact]
     [Long(IsPatient = true)]
     public void Hundred_members_receive_every_broadcast_once()

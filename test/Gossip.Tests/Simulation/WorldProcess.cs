@@ -4,7 +4,10 @@ using Gossip.Tests.Wire;
 
 namespace Gossip.Tests.Simulation;
 
-/// <summary>Runs <c>test/Gossip.World</c>, which needs a thread pool for itself. The tests of a class share it, because compiling its code takes as long as most scenarios.</summary>
+/// <summary>
+/// Runs <c>test/Gossip.World</c>, which needs a thread pool for itself.
+/// The tests of a class share it, because compiling its code takes as long as most scenarios.
+/// </summary>
 public sealed class WorldProcess : IAsyncDisposable
 {
     private const string End = "exit ";

@@ -272,7 +272,9 @@ public sealed class HeartbeatPublisherTests
         [.. cluster.Gossip.FactsOf('a').Keys.Select(key => key[TableMetadataKeys.HeartbeatPrefix.Length..])];
 
     private static void Insert(MemoryTableCluster cluster, string key) =>
-        Assert.Equal(TableOutcome.Done, cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, key, default, IsTerminal: false, Floor: 0)).Outcome);
+        Assert.Equal(
+            TableOutcome.Done,
+            cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, key, default, IsTerminal: false, Floor: 0)).Outcome);
 
     private static void Remove(MemoryTableCluster cluster, string key) =>
         Assert.Equal(TableOutcome.Done, cluster.Register.Decide(new RemoveRows([(key, cluster.Register.Table.Rows[key].Stamp)])).Outcome);

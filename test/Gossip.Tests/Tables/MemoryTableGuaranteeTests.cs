@@ -6,5 +6,6 @@ namespace Gossip.Tests.Tables;
 [Real]
 public sealed class MemoryTableGuaranteeTests : TableGuarantees
 {
-    private protected override Task<ITableCluster> StartAsync(string name, TableOptions options) => Task.FromResult<ITableCluster>(new MemoryTableCluster(options));
+    private protected override Task<ITableCluster> StartAsync(string name, TableOptions options) =>
+        Task.FromResult<ITableCluster>(new MemoryTableCluster(options));
 }

@@ -36,7 +36,8 @@ internal sealed class NodeTableCluster : ITableCluster
         return table;
     }
 
-    public Task<ITableClient> HandleAsync(int index) => Task.FromResult(index % Handles < _users.Count ? _users[index % Handles].Table : SecondClient(_users[0]));
+    public Task<ITableClient> HandleAsync(int index) =>
+        Task.FromResult(index % Handles < _users.Count ? _users[index % Handles].Table : SecondClient(_users[0]));
 
     /// <summary>While nodes are killed no majority may be there for longer than a call waits.</summary>
     public bool Tolerates(TableUnavailableException error) => _kills;
@@ -56,7 +57,8 @@ internal sealed class NodeTableCluster : ITableCluster
         var seats = VoterPolicy.SizeFor(voters.Length); // one voter for one or two nodes, three for three
         foreach (var voter in voters)
         {
-            await Awaiting.UntilAsync(() => voter.TableOrNull!.Agreement.Pump.InvokeAsync((engine, _) => engine.Configuration?.Acceptors.Length == seats, CancellationToken.None));
+            await Awaiting.UntilAsync(
+                () => voter.TableOrNull!.Agreement.Pump.InvokeAsync((engine, _) => engine.Configuration?.Acceptors.Length == seats, CancellationToken.None));
         }
 
         if (!_kills)
@@ -73,7 +75,9 @@ internal sealed class NodeTableCluster : ITableCluster
     }
 
     private Task<GossipNode> StartVoterAsync(int index) =>
-        StartNodeAsync($"voter-{index}", Table(votes: true, index == 0 ? TableFounding.Single : TableFounding.Never, _kills ? _cluster.DirectoryOf(index) : null));
+        StartNodeAsync(
+            $"voter-{index}",
+            Table(votes: true, index == 0 ? TableFounding.Single : TableFounding.Never, _kills ? _cluster.DirectoryOf(index) : null));
 
     private TableOptions Table(bool votes, TableFounding founding, string? directory) => new()
     {

@@ -13,7 +13,8 @@ internal sealed class PatientTableClient(ITableClient inner, ITableCluster clust
     public Task<bool> InsertRowAsync(string key, ReadOnlyMemory<byte> value, TableVersion version, bool isTerminal, CancellationToken cancellationToken) =>
         WriteAsync(bytes => inner.InsertRowAsync(key, bytes, version, isTerminal, cancellationToken), key, value, version);
 
-    public Task<bool> UpdateRowAsync(string key, ReadOnlyMemory<byte> value, string rowEtag, TableVersion version, bool isTerminal, CancellationToken cancellationToken) =>
+    public Task<bool> UpdateRowAsync(
+        string key, ReadOnlyMemory<byte> value, string rowEtag, TableVersion version, bool isTerminal, CancellationToken cancellationToken) =>
         WriteAsync(bytes => inner.UpdateRowAsync(key, bytes, rowEtag, version, isTerminal, cancellationToken), key, value, version);
 
     public async Task<TableSwap> SwapRowAsync(string key, ReadOnlyMemory<byte> value, TableSnapshot seen, bool isTerminal, CancellationToken cancellationToken)

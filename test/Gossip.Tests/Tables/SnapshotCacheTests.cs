@@ -37,7 +37,9 @@ public sealed class SnapshotCacheTests
             state = random.Next(10) == 0 ? Decoded(state) : state; // a whole state arrives, without a list of commits
             var snapshot = cache.GetSnapshot(Value(state, revision), View);
             Assert.Equal(state.Version, snapshot.Version);
-            Assert.Equal(state.Rows.Select(row => (row.Key, row.Value)), snapshot.Rows.Select(row => (row.Key, new StoredRow(row.Value, row.Stamp, row.IsTerminal))));
+            Assert.Equal(
+                state.Rows.Select(row => (row.Key, row.Value)),
+                snapshot.Rows.Select(row => (row.Key, new StoredRow(row.Value, row.Stamp, row.IsTerminal))));
             patched += unread > 1 ? 1 : 0;
             unread = 0;
         }
@@ -49,7 +51,8 @@ public sealed class SnapshotCacheTests
     public void Unchanged_rows_stay_the_same_objects()
     {
         var cache = new SnapshotCache();
-        var one = TableState.Empty.Apply(Insert(TableState.Empty, "a"), out _).Apply(new InsertRow(new TableVersion(1, 1), "c", default, IsTerminal: false, 0), out _);
+        var one = TableState.Empty.Apply(Insert(TableState.Empty, "a"), out _)
+            .Apply(new InsertRow(new TableVersion(1, 1), "c", default, IsTerminal: false, 0), out _);
         var before = cache.GetSnapshot(Value(one, 1), View);
         var after = cache.GetSnapshot(Value(one.Apply(Insert(one, "b"), out _), 2), View);
 
@@ -89,7 +92,8 @@ public sealed class SnapshotCacheTests
         {
             0 => new ClearTable(),
             < 8 => new RemoveRows([.. state.Rows.Where(_ => random.Next(4) == 0).Select(row => (row.Key, row.Value.Stamp))]),
-            _ when state.Rows.TryGetValue(key, out var row) => new UpdateRow(state.Version, key, row.Stamp, new byte[random.Next(3)], IsTerminal: row.IsTerminal || random.Next(5) == 0),
+            _ when state.Rows.TryGetValue(key, out var row) =>
+                new UpdateRow(state.Version, key, row.Stamp, new byte[random.Next(3)], IsTerminal: row.IsTerminal || random.Next(5) == 0),
             _ => new InsertRow(state.Version, key, new byte[random.Next(3)], IsTerminal: false, 0),
         };
     }

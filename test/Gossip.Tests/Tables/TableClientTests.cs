@@ -120,7 +120,8 @@ public sealed class TableClientTests
     {
         await using var cluster = new MemoryTableCluster();
         var first = await cluster.Client.SwapRowAsync("a", new byte[1], TableSnapshot.Empty, cancellationToken: Token);
-        cluster.Register.AfterChange = table => cluster.Register.Decide(new UpdateRow(table.Version, "a", table.Rows["a"].Stamp, new byte[3], IsTerminal: false));
+        cluster.Register.AfterChange = table =>
+            cluster.Register.Decide(new UpdateRow(table.Version, "a", table.Rows["a"].Stamp, new byte[3], IsTerminal: false));
         var second = await cluster.Client.SwapRowAsync("a", new byte[2], first.Table, cancellationToken: Token);
 
         Assert.True(second.Succeeded);
@@ -154,7 +155,8 @@ public sealed class TableClientTests
         var largest = new byte[TableLimits.MaxRowBytes];
         var longest = new string('k', TableLimits.MaxKeyBytes - 2) + "é"; // of two bytes
 
-        var error = await Assert.ThrowsAsync<TableLimitException>(() => client.InsertRowAsync("a", new byte[largest.Length + 1], version, cancellationToken: Token));
+        var error = await Assert.ThrowsAsync<TableLimitException>(
+            () => client.InsertRowAsync("a", new byte[largest.Length + 1], version, cancellationToken: Token));
         Assert.Equal((largest.Length + 1, largest.Length), (error.Size, error.Limit));
         await Assert.ThrowsAsync<TableLimitException>(() => client.UpdateRowAsync("a", new byte[largest.Length + 1], "1", version, cancellationToken: Token));
         error = await Assert.ThrowsAsync<TableLimitException>(() => client.InsertRowAsync(longest + "k", largest, version, cancellationToken: Token));
@@ -218,7 +220,10 @@ public sealed class TableClientTests
         await using var cluster = new MemoryTableCluster();
         for (var i = 0; i < rows; i++)
         {
-            Assert.Equal(TableOutcome.Done, cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, $"10.0.{i / 256}.{i % 256}:11111@1", new byte[rowBytes], i % 2 == 0, Floor: 0)).Outcome);
+            Assert.Equal(
+                TableOutcome.Done,
+                cluster.Register.Decide(
+                    new InsertRow(cluster.Register.Table.Version, $"10.0.{i / 256}.{i % 256}:11111@1", new byte[rowBytes], i % 2 == 0, Floor: 0)).Outcome);
         }
 
         var table = await cluster.Client.ReadAllAsync(Token);
@@ -266,7 +271,8 @@ public sealed class TableClientTests
         await Assert.ThrowsAsync<TableUnavailableException>(() => cluster.Client.CleanupDefunctAsync(Noon, cancellationToken: Token));
         Assert.False((await Assert.ThrowsAsync<TableUnavailableException>(() => cluster.Client.DeleteAllAsync(Token))).MayHaveHappened);
         await Assert.ThrowsAsync<TableUnavailableException>(() => cluster.Client.InsertRowAsync("b", default, table.Version, cancellationToken: Token));
-        await Assert.ThrowsAsync<TableUnavailableException>(() => cluster.Client.InsertRowAsync("b", default, new TableVersion(1, "junk"), cancellationToken: Token));
+        await Assert.ThrowsAsync<TableUnavailableException>(
+            () => cluster.Client.InsertRowAsync("b", default, new TableVersion(1, "junk"), cancellationToken: Token));
         await cluster.Client.HeartbeatAsync("a", Noon, Token); // which needs none
     }
 
@@ -291,9 +297,15 @@ public sealed class TableClientTests
         await cluster.StopAsync();
         foreach (var call in new Func<Task>[]
         {
-            () => client.ReadAllAsync(Token), () => client.ReadRowAsync("a", Token), () => client.InsertRowAsync("a", default, default, cancellationToken: Token),
-            () => client.InsertRowAsync("a", default, new TableVersion(0, "junk"), cancellationToken: Token), () => client.UpdateRowAsync("a", default, "1", default, cancellationToken: Token),
-            () => client.HeartbeatAsync("a", Noon, Token), () => client.CleanupDefunctAsync(Noon, cancellationToken: Token), () => client.DeleteAllAsync(Token), () => client.TakeTurnAsync(Token),
+            () => client.ReadAllAsync(Token),
+            () => client.ReadRowAsync("a", Token),
+            () => client.InsertRowAsync("a", default, default, cancellationToken: Token),
+            () => client.InsertRowAsync("a", default, new TableVersion(0, "junk"), cancellationToken: Token),
+            () => client.UpdateRowAsync("a", default, "1", default, cancellationToken: Token),
+            () => client.HeartbeatAsync("a", Noon, Token),
+            () => client.CleanupDefunctAsync(Noon, cancellationToken: Token),
+            () => client.DeleteAllAsync(Token),
+            () => client.TakeTurnAsync(Token),
         })
         {
             Assert.Equal(GossipNodeState.Stopped, (await Assert.ThrowsAsync<GossipStateException>(call)).State);
@@ -342,5 +354,7 @@ public sealed class TableClientTests
     }
 
     private static void Insert(MemoryTableCluster cluster, string key) =>
-        Assert.Equal(TableOutcome.Done, cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, key, new byte[] { 1 }, IsTerminal: false, Floor: 0)).Outcome);
+        Assert.Equal(
+            TableOutcome.Done,
+            cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, key, new byte[] { 1 }, IsTerminal: false, Floor: 0)).Outcome);
 }

@@ -279,7 +279,9 @@ public abstract partial class TableGuarantees
             var client = await HandleAsync(cluster, random.Next(cluster.Handles));
             var table = await client.ReadAllAsync(Token);
             Assert.Equal(version, table.Version.Number);
-            Assert.Equal(model.Select(row => (row.Key, row.Value.Value, row.Value.IsTerminal)), table.Rows.Select(row => (row.Key, Encoding.UTF8.GetString(row.Value.Span), row.IsTerminal)));
+            Assert.Equal(
+                model.Select(row => (row.Key, row.Value.Value, row.Value.IsTerminal)),
+                table.Rows.Select(row => (row.Key, Encoding.UTF8.GetString(row.Value.Span), row.IsTerminal)));
             var key = $"row{random.Next(8)}";
             var (value, isTerminal) = (NewValue(), random.Next(4) == 0);
             var isThere = model.TryGetValue(key, out var old);

@@ -44,7 +44,10 @@ public sealed class TableOptionsTests
         { TableFounding.Single, (options, table) => { Beyond(options); table.Founding = TableFounding.Single; } },
         { TableFounding.Never, (options, table) => { Beyond(options); table.Founding = TableFounding.Never; } },
         { TableFounding.Never, (options, table) => { Beyond(options, "gossip.example"); table.Votes = false; } },
-        { TableFounding.Expect, (options, table) => { Beyond(options, "gossip.example"); (table.Founding, table.Expect, table.ExpectOf) = (TableFounding.Expect, 2, 3); } },
+        {
+            TableFounding.Expect,
+            (options, table) => { Beyond(options, "gossip.example"); (table.Founding, table.Expect, table.ExpectOf) = (TableFounding.Expect, 2, 3); }
+        },
         { TableFounding.Expect, (_, table) => (table.Founding, table.Expect, table.ExpectOf) = (TableFounding.Expect, 1, 1) },
         { TableFounding.Expect, (options, table) => { Beyond(options, "gossip.example"); table.InitialNodes = 3; } },
         { TableFounding.Never, (_, table) => (table.InitialNodes, table.Founding) = (3, TableFounding.Never) },
@@ -64,7 +67,9 @@ public sealed class TableOptionsTests
     {
         var options = With(set);
         Assert.Empty(GossipOptionsValidator.Check(options));
-        Assert.Equal(expected, options.Table!.GetEffectiveFounding(options.BindAddress?.StartsWith("127.", StringComparison.Ordinal) != false, options.Seeds.Count > 0));
+        Assert.Equal(
+            expected,
+            options.Table!.GetEffectiveFounding(options.BindAddress?.StartsWith("127.", StringComparison.Ordinal) != false, options.Seeds.Count > 0));
     }
 
     [Fact]

@@ -98,11 +98,15 @@ public sealed class GossipTestClusterTests
     {
         await using var cluster = await StartAsync("a", "b", "c");
         cluster.Cut("c");
-        await cluster.UntilAsync(() => StateOf(cluster, "c", "a") == MemberState.Dead && StateOf(cluster, "a", "c") == MemberState.Dead, cancellationToken: Token);
+        await cluster.UntilAsync(
+            () => StateOf(cluster, "c", "a") == MemberState.Dead && StateOf(cluster, "a", "c") == MemberState.Dead,
+            cancellationToken: Token);
         Assert.Equal(MemberState.Alive, StateOf(cluster, "b", "a"));
 
         cluster.Heal();
-        await cluster.UntilAsync(() => StateOf(cluster, "c", "a") == MemberState.Alive && StateOf(cluster, "a", "c") == MemberState.Alive, cancellationToken: Token);
+        await cluster.UntilAsync(
+            () => StateOf(cluster, "c", "a") == MemberState.Alive && StateOf(cluster, "a", "c") == MemberState.Alive,
+            cancellationToken: Token);
     }
 
     [Fact]
@@ -122,7 +126,9 @@ public sealed class GossipTestClusterTests
         cluster.Loss = 1;
         var target = Target.Node(cluster.IdOf("b"));
         await cluster["a"].Messages.SendAsync(target, Type, MessagePayload.FromText("best effort"), new SendOptions { Delivery = Delivery.BestEffort }, Token);
-        var sent = await cluster.RunAsync(cluster["a"].Messages.SendAsync(target, Type, MessagePayload.FromText("reliable"), cancellationToken: Token).AsTask(), Token);
+        var sent = await cluster.RunAsync(
+            cluster["a"].Messages.SendAsync(target, Type, MessagePayload.FromText("reliable"), cancellationToken: Token).AsTask(),
+            Token);
 
         Assert.True(sent.Succeeded);
         Assert.Equal(["reliable"], received);
@@ -159,7 +165,9 @@ public sealed class GossipTestClusterTests
         var last = cluster.Time.GetTimestamp();
 
         // While the pool counts as busy no step is longer than 25 ms, and the limit is reached without a large one.
-        await cluster.UntilAsync(() => cluster.Time.GetElapsedTime(Interlocked.Exchange(ref last, cluster.Time.GetTimestamp())) > TimeSpan.FromMilliseconds(500), cancellationToken: Token);
+        await cluster.UntilAsync(
+            () => cluster.Time.GetElapsedTime(Interlocked.Exchange(ref last, cluster.Time.GetTimestamp())) > TimeSpan.FromMilliseconds(500),
+            cancellationToken: Token);
 
         release.Set();
         await blocked;

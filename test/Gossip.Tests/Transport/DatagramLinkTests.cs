@@ -109,7 +109,10 @@ public sealed class DatagramLinkTests
 
     private static NodeEndpoint LoopbackBroadcast()
     {
-        Skipping.Unless(OperatingSystem.IsLinux(), "Only Linux is known to refuse a broadcast on the loopback network, which is the one error of the host that a test can cause without sending anything.");
+        Skipping.Unless(
+            OperatingSystem.IsLinux(),
+            "Only Linux is known to refuse a broadcast on the loopback network, "
+            + "which is the one error of the host that a test can cause without sending anything.");
         return NodeEndpoint.From(IPAddress.Parse("127.255.255.255"), 7000);
     }
 

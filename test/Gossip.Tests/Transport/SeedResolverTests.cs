@@ -33,7 +33,9 @@ public sealed class SeedResolverTests
         for (var attempt = 1; attempt <= 2; attempt++)
         {
             var endpoints = await resolver.ResolveAsync(GossipAddress.Parse("seeds.example:7000"), TestContext.Current.CancellationToken);
-            Assert.Equal(["10.0.0.2:7000", "[2001:db8::1]:7000", "10.0.0.1:7000", "[2001:db8::2]:7000", "10.0.0.3:7000"], endpoints.Select(endpoint => endpoint.ToString()));
+            Assert.Equal(
+                ["10.0.0.2:7000", "[2001:db8::1]:7000", "10.0.0.1:7000", "[2001:db8::2]:7000", "10.0.0.3:7000"],
+                endpoints.Select(endpoint => endpoint.ToString()));
             Assert.Equal(attempt, lookups);
         }
     }
@@ -79,13 +81,17 @@ public sealed class SeedResolverTests
     public async Task Error_for_a_service_without_usable_targets_says_why(string address, params string[] words)
     {
         var error = await Assert.ThrowsAsync<SeedUnresolvableException>(() => ResolveAsync(address));
-        Assert.All(words.Append($"seed '{GossipAddress.Parse(address)}'").Append("dig "), word => Assert.Contains(word, error.Message, StringComparison.Ordinal));
+        Assert.All(
+            words.Append($"seed '{GossipAddress.Parse(address)}'").Append("dig "),
+            word => Assert.Contains(word, error.Message, StringComparison.Ordinal));
     }
 
     private static async Task<IReadOnlyList<NodeEndpoint>> ResolveAsync(string address)
     {
         var resolver = new SeedResolver(
-            (host, _) => host == "pair" ? Task.FromResult<IPAddress[]>([IPAddress.Parse("2001:db8::1"), IPAddress.Parse("10.0.0.1")]) : throw new SocketException((int)SocketError.HostNotFound),
+            (host, _) => host == "pair"
+                ? Task.FromResult<IPAddress[]>([IPAddress.Parse("2001:db8::1"), IPAddress.Parse("10.0.0.1")])
+                : throw new SocketException((int)SocketError.HostNotFound),
             (name, _) => name switch
             {
                 "three" => Targets(new("told", 1, [IPAddress.Parse("10.0.0.7"), IPAddress.Parse("2001:db8::7")]), new("pair", 2, []), new("gone", 3, [])),

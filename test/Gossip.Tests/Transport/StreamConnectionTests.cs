@@ -231,7 +231,8 @@ public class StreamConnectionTests
     /// <summary>Sets what connections run over.</summary>
     private protected virtual TransportOptions Over(TransportOptions options) => options;
 
-    private LoopbackNode Start(Func<TransportOptions, TransportOptions>? change = null) => LoopbackNode.Start(options => Over(change?.Invoke(options) ?? options));
+    private LoopbackNode Start(Func<TransportOptions, TransportOptions>? change = null) =>
+        LoopbackNode.Start(options => Over(change?.Invoke(options) ?? options));
 
     private static async Task<(long Connection, byte First)> NextAsync(LoopbackNode node)
     {

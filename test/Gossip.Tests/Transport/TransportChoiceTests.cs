@@ -41,7 +41,9 @@ public sealed class TransportChoiceTests
         Assert.True(sent.Succeeded, string.Join(", ", sent.Targets));
         await second.Messages.SendAsync(Target.All, Type + 1, MessagePayload.FromText("hello"), new SendOptions { Delivery = Delivery.BestEffort }, Token);
         await heard.Task.InTime();
-        Assert.Equal("re: there?", (await third.Messages.RequestAsync(second.Id, Type, MessagePayload.FromText("there?"), cancellationToken: Token)).ReadText());
+        Assert.Equal(
+            "re: there?",
+            (await third.Messages.RequestAsync(second.Id, Type, MessagePayload.FromText("there?"), cancellationToken: Token)).ReadText());
         await EchoAsync(first, second);
     }
 

@@ -28,7 +28,10 @@ public class ControlMessageEvolutionTests
 
     /// <summary>All messages that need no earlier request or state of the receiver.</summary>
     public static TheoryData<string> Unasked =>
-        [.. GoldenPackets.ControlNames.Select(row => row.Data).Except([nameof(MessageKind.Ack), nameof(MessageKind.Nack), nameof(MessageKind.JoinReply), nameof(MessageKind.BroadcastWant)])];
+        [
+            .. GoldenPackets.ControlNames.Select(row => row.Data)
+                .Except([nameof(MessageKind.Ack), nameof(MessageKind.Nack), nameof(MessageKind.JoinReply), nameof(MessageKind.BroadcastWant)]),
+        ];
 
     /// <summary>Otherwise the other tests here would compare nothing with nothing.</summary>
     [Theory]

@@ -21,22 +21,27 @@ internal sealed record DeclaredFormat(Func<RandomValues, byte[]> Encode, Func<by
         ["AcceptorReply"] = new(r => AgreementFormat.Encode(r.Reply()), b => Messages.TryRead(b, out AcceptorReply v) ? AgreementFormat.Encode(v) : null),
         ["AcceptorRecord"] = new(r => RecordFormat.Encode(r.Record()), b => new RecordFormat(Values).TryRead(b, out var v) ? RecordFormat.Encode(v) : null),
         ["Proposal"] = new(r => ProposalFormat.Encode(r.Proposal()), b => ProposalFormat.TryRead(b, out Proposal v) ? ProposalFormat.Encode(v) : null),
-        ["ProposalAnswer"] = new(r => ProposalFormat.Encode(r.Answer()), b => new ProposalFormat(Values).TryRead(b, out ProposalAnswer v) ? ProposalFormat.Encode(v) : null),
+        ["ProposalAnswer"] =
+            new(r => ProposalFormat.Encode(r.Answer()), b => new ProposalFormat(Values).TryRead(b, out ProposalAnswer v) ? ProposalFormat.Encode(v) : null),
         ["TurnMessage"] = new(r => r.Turn().Encode(), b => TurnMessage.TryRead(b, out var v) ? v.Encode() : null),
         ["ReplicaIdentity"] = new(r => r.Identity().Encode(), b => ReplicaIdentity.TryRead(b, out var v) ? v.Encode() : null),
         ["AgreementNotice"] = new(r => r.Notice().Encode(), b => AgreementNotice.Read(b)?.Encode()),
         ["Batch"] = new(r => r.Batch().Encoded.ToArray(), b => Batch.TryRead(b, out var v) ? With(v.Encoded, v.Inherited?.Bytes, v.Forgotten) : null),
-        ["RegisterValue"] = new(r => r.Value().Encoded.ToArray(), b => RegisterValue.TryRead(b, Values.States, out var v) ? With(v.Encoded, v.Sessions.Bytes) : null),
-        ["TableState"] = new(r => TableFormat.Encode(r.Table()), b => TableFormat.Instance.TryRead(b, out var v) ? With(v.Save(), ((TableState)v).SizeInBytes) : null),
+        ["RegisterValue"] =
+            new(r => r.Value().Encoded.ToArray(), b => RegisterValue.TryRead(b, Values.States, out var v) ? With(v.Encoded, v.Sessions.Bytes) : null),
+        ["TableState"] =
+            new(r => TableFormat.Encode(r.Table()), b => TableFormat.Instance.TryRead(b, out var v) ? With(v.Save(), ((TableState)v).SizeInBytes) : null),
         ["EncodedTableChange"] = new(r => TableFormat.Encode(r.TableChange()), b => TableFormat.TryReadChange(b, out var v) ? TableFormat.Encode(v) : null),
         ["TableResult"] = new(r => TableFormat.Encode(r.TableResult()), b => TableFormat.TryReadResult(b, out var v) ? TableFormat.Encode(v) : null),
         ["CoordinationChange"] = new(r => OperationFormat.Encode(r.Operation()), b => OperationFormat.TryRead(b, out var v)
             ? With(OperationFormat.Encode(v), OperationFormat.IsInternal(b), OperationFormat.ReadHeader(b, out _))
             : null),
-        ["CoordinationResult"] = new(r => OperationFormat.Encode(r.Result()), b => OperationFormat.TryReadResult(b, out var v) ? OperationFormat.Encode(v) : null),
+        ["CoordinationResult"] =
+            new(r => OperationFormat.Encode(r.Result()), b => OperationFormat.TryReadResult(b, out var v) ? OperationFormat.Encode(v) : null),
         ["CoordinationEvent"] = new(r => r.Event().Encode(), b => CoordinationEvent.TryRead(b, out var v) ? v.Encode() : null),
         ["SavedCoordination"] = new(r => CoordinationFormat.Encode(r.Coordination()), b => CoordinationFormat.TryReadState(b, out var v) ? Describe(v!) : null),
-        ["RegisterOrigin"] = new(r => OriginIn(CoordinationRow.Write(r.Origin())), b => CoordinationRow.Read(RowWith(b)) is { } v ? CoordinationRow.Write(v) : null),
+        ["RegisterOrigin"] = new(
+            r => OriginIn(CoordinationRow.Write(r.Origin())), b => CoordinationRow.Read(RowWith(b)) is { } v ? CoordinationRow.Write(v) : null),
     };
 
     /// <summary>Encodes random values, and reads each of them back.</summary>

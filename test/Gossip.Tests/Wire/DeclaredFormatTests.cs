@@ -66,7 +66,9 @@ public class DeclaredFormatTests
     public void Mutants_of_a_described_format_give_the_recorded_bytes(string name, string mutants) =>
         Assert.Equal(mutants, DescribedFormats.HashMutants(name, 2000));
 
-    /// <summary>Released versions read conditions and edits with one reader. A voter that refused these bytes would compute another value than they do.</summary>
+    /// <summary>
+    /// Released versions read conditions and edits with one reader. A voter that refused these bytes would compute another value than they do.
+    /// </summary>
     [Theory]
     [InlineData("2001", true)]
     [InlineData("2a0100", true)]
@@ -85,7 +87,8 @@ public class DeclaredFormatTests
     public void Activity_has_the_released_bytes()
     {
         const string Id = "000102030405060708090a0b0c0d0e0f";
-        var activity = new NodeActivity { MessagesSent = 1, MessagesReceived = 2, HandlerErrors = 3, MessagesWaiting = 4, HandlersRunning = 5, HealthScore = 6 };
+        var activity =
+            new NodeActivity { MessagesSent = 1, MessagesReceived = 2, HandlerErrors = 3, MessagesWaiting = 4, HandlersRunning = 5, HealthScore = 6 };
         var probing = activity with { Probed = NodeId.Read(Convert.FromHexString(Id)), RoundTrip = new(7), Time = new(8, TimeSpan.Zero) };
 
         Assert.Equal("080110021803200428053006", Convert.ToHexStringLower(activity.Encode()));

@@ -18,7 +18,8 @@ public class DeclaredSchemaTests
         var declared = ProtoSchema.Describe(types.Cast<INamedTypeSymbol>().OrderBy(static type => type.ToDisplayString(), StringComparer.Ordinal));
         var path = Path.Combine(RepositoryFile.Folder, "src", "Gossip", "Wire", "gossip.proto");
         var text = File.ReadAllText(path).ReplaceLineEndings("\n");
-        var start = (text + "\n").IndexOf("\n\n", text.IndexOf("// The rest of this file is generated", StringComparison.Ordinal), StringComparison.Ordinal) + 1;
+        var start = (text + "\n").IndexOf("\n\n", text.IndexOf("// The rest of this file is generated", StringComparison.Ordinal), StringComparison.Ordinal)
+            + 1;
         if (Environment.GetEnvironmentVariable(Variable) == "1")
         {
             File.WriteAllText(path, text[..start] + declared);

@@ -16,7 +16,8 @@ internal static class DescribedFormats
 {
     private static readonly NodeInstance Node = new(new NodeId(7), 8);
     private static readonly NodeEndpoint Endpoint = NodeEndpoint.FromIpv4(0x7f000001, 9);
-    private static readonly Explanation Told = new(null!, DateTimeOffset.UnixEpoch, [new(DateTimeOffset.MaxValue, EvidenceKind.Accused, Node.Id)], [Node.Id], Node.Id);
+    private static readonly Explanation Told = new(
+        null!, DateTimeOffset.UnixEpoch, [new(DateTimeOffset.MaxValue, EvidenceKind.Accused, Node.Id)], [Node.Id], Node.Id);
 
     private static readonly MemberStatement Statement = new()
     {
@@ -34,7 +35,8 @@ internal static class DescribedFormats
     };
 
     private static readonly ReadOnlyMemory<byte> Request = Envelope.EncodeBody(
-        MessageMode.Request, 128, MessagePayload.FromBytes(new byte[3]), DateTimeOffset.UnixEpoch, new Dictionary<string, string> { ["a"] = "b" }, TimeSpan.FromSeconds(1), new(1, 2));
+        MessageMode.Request, 128, MessagePayload.FromBytes(new byte[3]), DateTimeOffset.UnixEpoch,
+        new Dictionary<string, string> { ["a"] = "b" }, TimeSpan.FromSeconds(1), new(1, 2));
 
     private static readonly Dictionary<string, (byte[] Sample, Func<byte[], byte[]?> Reread)> All = new()
     {
@@ -54,7 +56,13 @@ internal static class DescribedFormats
             Range(Node, 1, [3, 1, 0], [1, 0]),
             b => BroadcastRange.TryRead(b, out var v) ? Range(v.Origin, v.First, v.Held.ToArray(), v.Large.ToArray()) : null),
         ["Interests"] = (
-            Encode(new InterestPage(1, [new(new("a.*", "g"), true), new(new("b", null), false)]) { IsChanges = true, Offset = 131_000, HasMore = true, Position = new(1, 2, 3) }),
+            Encode(new InterestPage(1, [new(new("a.*", "g"), true), new(new("b", null), false)])
+            {
+                IsChanges = true,
+                Offset = 131_000,
+                HasMore = true,
+                Position = new(1, 2, 3),
+            }),
             b => InterestFormat.Read(b) is { } v ? Encode(v) : null),
         ["KeyReport"] = (
             KeyReport.Encode(KeyRing.Empty.With(new(new byte[32], GossipCipher.ChaCha20Poly1305)).With(new(new byte[16])), allowsChanges: true, "no"),
@@ -65,7 +73,9 @@ internal static class DescribedFormats
         ["Address"] = (Addressed(12), b => DeliveryAddress.TryRead(b, out var v) ? Encoding.UTF8.GetBytes($"{v.Target} {v.Sequence} {v.Oldest}") : null),
         ["StreamAnswer"] = (
             [.. Addressed(12), 0x32, 1, (byte)'a'],
-            b => StreamAnswer.TryRead(b, out var v) ? Encoding.UTF8.GetBytes($"{v.Address.Target} {v.Address.Sequence} {v.Verdict} {v.Window} {v.Reason}") : null),
+            b => StreamAnswer.TryRead(b, out var v)
+                ? Encoding.UTF8.GetBytes($"{v.Address.Target} {v.Address.Sequence} {v.Verdict} {v.Window} {v.Reason}")
+                : null),
         ["StreamFrame"] = (
             Convert.FromHexString("0807100118032201612801320162"),
             b => StreamFrame.TryRead(b, out var v) ? [.. v.Payload, .. Frame(v.Key, v.Offset, v.Ending)] : null),
@@ -86,7 +96,9 @@ internal static class DescribedFormats
             new KeyRequest(KeyAction.Install, new RingKey(new byte[16]).Fingerprint, new(new byte[16])).Encode(),
             b => KeyRequest.TryRead(b, out var v, out _) ? Text(v.Action, Convert.ToHexString(v.Fingerprint.ToArray())) : null),
         ["Publication"] = (
-            new Publication("a.b", 128, MessagePayload.FromBytes(new byte[3]), GroupsOnly: true, [new("g", Node.Id)]) { Origin = Node, Number = 1 }.Encode().ToArray(),
+            new Publication("a.b", 128, MessagePayload.FromBytes(new byte[3]), GroupsOnly: true, [new("g", Node.Id)]) { Origin = Node, Number = 1 }
+                .Encode()
+                .ToArray(),
             b => Publication.TryRead(b, Node.Id, out var v) ? v.Encode().ToArray() : null),
     };
 
@@ -116,12 +128,14 @@ internal static class DescribedFormats
     private static byte[] Encode(Envelope read) =>
     [
         .. Text(read.Address.Target, read.Address.Sequence, read.Codec, read.Compression),
-        .. Envelope.EncodeBody(read.Mode, read.Type, MessagePayload.FromBytes(read.Payload.ToArray()), read.Created, read.Headers.Read(), read.Timeout, read.Parts).Span,
+        .. Envelope.EncodeBody(
+            read.Mode, read.Type, MessagePayload.FromBytes(read.Payload.ToArray()), read.Created, read.Headers.Read(), read.Timeout, read.Parts).Span,
     ];
 
     private static byte[] Text(params object?[] values) => Encoding.UTF8.GetBytes(string.Join(' ', values));
 
-    private static byte[] Join(long token, JoinStatus status, ulong generation, ProtocolVersions versions, string application, MemberStatement? self, ClusterNames? names) =>
+    private static byte[] Join(
+        long token, JoinStatus status, ulong generation, ProtocolVersions versions, string application, MemberStatement? self, ClusterNames? names) =>
         Body((ref writer, field) => JoinMessage.Write(ref writer, (MessageKind)field, (ulong)token, status, generation, versions, application, self, names));
 
     private static byte[] Range(NodeInstance origin, ulong first, byte[] held, byte[] large) =>

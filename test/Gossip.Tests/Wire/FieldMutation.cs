@@ -7,7 +7,10 @@ namespace Gossip.Tests.Wire;
 internal static class FieldMutation
 {
     private static readonly ulong[] Numbers =
-        [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 25, 26, 65_536, 65_537, int.MaxValue, 1UL << 31, (1UL << 61) - 1, 1UL << 61, (1UL << 62) - 1, 1UL << 62, long.MaxValue - 1, long.MaxValue, 1UL << 63, ulong.MaxValue];
+        [
+            0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 25, 26, 65_536, 65_537, int.MaxValue, 1UL << 31, (1UL << 61) - 1, 1UL << 61,
+            (1UL << 62) - 1, 1UL << 62, long.MaxValue - 1, long.MaxValue, 1UL << 63, ulong.MaxValue,
+        ];
 
     private static readonly int[] Lengths = [0, 1, 15, 16, 17, 256, 257, 512, 513, 1024, 1025, 65_536, 65_537];
 
@@ -39,7 +42,11 @@ internal static class FieldMutation
             5 or 6 => [.. encoded, .. Create(1 + random.Next(20), random)],
             7 => [.. encoded, .. parts[random.Next(parts.Count)]],
             8 => Flip(encoded, random),
-            9 => [.. Enumerable.Range(0, encoded.Length < 100 ? Pick(Counts, random) : 2).SelectMany(i => inner.Length > 3 ? Nest(number, Vary(inner, i)) : encoded)],
+            9 =>
+                [
+                    .. Enumerable.Range(0, encoded.Length < 100 ? Pick(Counts, random) : 2)
+                        .SelectMany(i => inner.Length > 3 ? Nest(number, Vary(inner, i)) : encoded),
+                ],
             _ => Nest(number, Apply(inner, random)),
         };
         return [.. parts.SelectMany(static part => part)];

@@ -68,7 +68,9 @@ internal static class GoldenPackets
             yield return Cut("Receipt", packet => DataPacket.WriteAnswer(packet, header, MessageKind.Receipt, address, Answer.NoHandler(UserType)));
             yield return Cut("Reply", packet => DataPacket.WriteAnswer(
                 packet, header, MessageKind.Reply, address, new Answer(SendOutcome.Handled, Reply: MessagePayload.FromBytes(new byte[] { 1, 2 }))));
-            var end = Envelope.EncodeBody(MessageMode.Reliable, UserType, MessagePayload.FromText("end"), DateTimeOffset.UnixEpoch, null, TimeSpan.FromSeconds(2), new PartList(7, 2)).ToArray();
+            var end = Envelope.EncodeBody(
+                MessageMode.Reliable, UserType, MessagePayload.FromText("end"), DateTimeOffset.UnixEpoch, null, TimeSpan.FromSeconds(2), new PartList(7, 2))
+                .ToArray();
             yield return Cut("LargeEnvelope", packet => DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(B, 9, 3), end));
             yield return Cut("LargeReply", packet => DataPacket.WriteAnswer(
                 packet, header, MessageKind.Reply, address, new Answer(SendOutcome.Handled, Reply: MessagePayload.FromText("end"), Parts: new PartList(7, 2))));
@@ -87,15 +89,23 @@ internal static class GoldenPackets
         var writer = new WireWriter(packet[DataPacket.Begin(packet, header)..]);
         new DatagramHeader(B, 5, 6, (ulong)DateTime.UnixEpoch.Ticks).Write(ref writer);
         var start = PacketHeader.Size + writer.Position;
-        return start + new LaneMessage(MessageMode.BestEffort, UserType, MessagePayload.FromText("hello"), MessageLimits.DefaultTimeout).Write(packet[start..], created: 0);
+        return start
+            + new LaneMessage(MessageMode.BestEffort, UserType, MessagePayload.FromText("hello"), MessageLimits.DefaultTimeout)
+                .Write(packet[start..], created: 0);
     }
 
     /// <summary>A frame with a request, and a message that its sender gave up.</summary>
     private static int WriteLane(Span<byte> packet, in PacketHeader header)
     {
         var lane = new OutgoingLane(5);
-        lane.Add(new LaneMessage(MessageMode.Request, UserType, MessagePayload.FromText("hello"), TimeSpan.FromSeconds(2)), MessageMode.Request, new LaneTime(default, DateTime.UtcNow.Ticks));
-        lane.Add(new LaneMessage(MessageMode.Reliable, UserType, MessagePayload.FromText("never mind"), TimeSpan.FromSeconds(2)), MessageMode.Reliable, new LaneTime(default, DateTime.UtcNow.Ticks));
+        lane.Add(
+            new LaneMessage(MessageMode.Request, UserType, MessagePayload.FromText("hello"), TimeSpan.FromSeconds(2)),
+            MessageMode.Request,
+            new LaneTime(default, DateTime.UtcNow.Ticks));
+        lane.Add(
+            new LaneMessage(MessageMode.Reliable, UserType, MessagePayload.FromText("never mind"), TimeSpan.FromSeconds(2)),
+            MessageMode.Reliable,
+            new LaneTime(default, DateTime.UtcNow.Ticks));
         lane.Find(2)!.Skip(2, count: 1);
         header.Write(packet);
         var writer = new WireWriter(packet[PacketHeader.Size..]);
@@ -127,7 +137,9 @@ internal static class GoldenPackets
     public static IEnumerable<(string Name, byte[] Bytes)> Agreement =>
         from kind in Enum.GetValues<MessageKind>()
         where kind is (>= MessageKind.AcceptorRequest and <= MessageKind.Event) or (>= MessageKind.CoordinationRequest and <= MessageKind.CoordinationEvent)
-        select ($"{kind}", AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, Cluster, A), kind, A.Generation, [1, 2, 3]));
+        select (
+            $"{kind}",
+            AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, Cluster, A), kind, A.Generation, [1, 2, 3]));
 
     /// <summary>The packets of streams.</summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Streams
@@ -138,11 +150,15 @@ internal static class GoldenPackets
             var address = new DeliveryAddress(B, 9);
             var key = new StreamKey(9, IsLocallyOpened: true);
             var ending = new StreamEnd(StreamAbortReason.Aborted, "no");
-            yield return ("StreamOpen", StreamPacket.WriteOpen(header, address, UserType, 256 * 1024, compression: 1, new Dictionary<string, string> { ["k"] = "v" }));
+            yield return (
+                "StreamOpen",
+                StreamPacket.WriteOpen(header, address, UserType, 256 * 1024, compression: 1, new Dictionary<string, string> { ["k"] = "v" }));
             yield return Cut("StreamAnswer", packet => StreamPacket.WriteAnswer(packet, header, address, StreamVerdict.Accepted, 256 * 1024));
             yield return Cut("StreamRefusal", packet => StreamPacket.WriteAnswer(packet, header, address, StreamVerdict.Refused, reason: "overloaded"));
             yield return Cut("StreamData", packet => StreamPacket.WriteData(packet, header, key, 300, new ReadOnlySequence<byte>([1, 2, 3])));
-            yield return Cut("StreamCredit", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamCredit, key with { IsLocallyOpened = false }, 512 * 1024));
+            yield return Cut(
+                "StreamCredit",
+                packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamCredit, key with { IsLocallyOpened = false }, 512 * 1024));
             yield return Cut("StreamEnd", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamEnd, key, 303));
             yield return Cut("StreamStop", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamStop, key, ending: ending));
             yield return Cut("StreamReset", packet => StreamPacket.WriteFrame(packet, header, MessageKind.StreamReset, key, ending: ending));

@@ -45,7 +45,8 @@ internal sealed class RandomValues(ulong seed)
         2 => new InstallRecord(Ballot(), Value()),
         3 => new BindRecord(Id(), Acceptor(), Value()),
         4 => new LeaveRecord(HistoryId(), Voters()),
-        _ => new CheckpointRecord(Id(), Acceptor(), Ballot(), Ballot(), Maybe(Value), Maybe(Value), Ballot(), Maybe(() => new LeaveRecord(HistoryId(), Voters()))),
+        _ => new CheckpointRecord(
+            Id(), Acceptor(), Ballot(), Ballot(), Maybe(Value), Maybe(Value), Ballot(), Maybe(() => new LeaveRecord(HistoryId(), Voters()))),
     };
 
     public Proposal Proposal() => new(Change(), Time(), Flag(), Position(), Id(), Flag() ? Number() : null);
@@ -102,7 +103,8 @@ internal sealed class RandomValues(ulong seed)
         Unknown = Unknown(),
     };
 
-    public TableState Table() => new() { Version = Version(), Rows = TableState.Empty.Rows.SetItems(Some(() => KeyValuePair.Create(Text(), Row()))), Unknown = Unknown() };
+    public TableState Table() =>
+        new() { Version = Version(), Rows = TableState.Empty.Rows.SetItems(Some(() => KeyValuePair.Create(Text(), Row()))), Unknown = Unknown() };
 
     public TableChange TableChange() => Random.Next(5) switch
     {
@@ -143,7 +145,8 @@ internal sealed class RandomValues(ulong seed)
         var entries = Some(Entry, atLeast: 1);
         var changes = Some(() => Flag() ? entries[Random.Next(entries.Length)] : Maybe(Entry))
             .Select(entry => new StoredChange(Number(), entry?.Key ?? Key(), entry) { Unknown = Unknown() });
-        var distinct = ImmutableSortedSet.Create<StoredEntry>(Comparer<StoredEntry>.Create(static (a, b) => string.CompareOrdinal(a.Key, b.Key))).Union(entries);
+        var distinct =
+            ImmutableSortedSet.Create<StoredEntry>(Comparer<StoredEntry>.Create(static (a, b) => string.CompareOrdinal(a.Key, b.Key))).Union(entries);
         return new CoordinationState
         {
             Version = Number(),
@@ -159,7 +162,9 @@ internal sealed class RandomValues(ulong seed)
         };
 
         ImmutableSortedDictionary<long, LockRequest> Requests(int atLeast) => ImmutableSortedDictionary<long, LockRequest>.Empty.SetItems(Some(
-            () => KeyValuePair.Create(Number(), new LockRequest(leases.Keys.ElementAt(Random.Next(leases.Count)), Random.Next(1000), Flag()) { Unknown = Unknown() }),
+            () => KeyValuePair.Create(
+                Number(),
+                new LockRequest(leases.Keys.ElementAt(Random.Next(leases.Count)), Random.Next(1000), Flag()) { Unknown = Unknown() }),
             atLeast));
     }
 

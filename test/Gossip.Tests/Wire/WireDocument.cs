@@ -42,7 +42,9 @@ internal static partial class WireDocument
     {
         var start = Text.IndexOf($"```hex {name}\n", StringComparison.Ordinal);
         var begin = Text.IndexOf('\n', start) + 1;
-        return start < 0 ? throw new InvalidDataException($"The docs have no block 'hex {name}'.") : Text[begin..Text.IndexOf("```", begin, StringComparison.Ordinal)];
+        return start < 0
+            ? throw new InvalidDataException($"The docs have no block 'hex {name}'.")
+            : Text[begin..Text.IndexOf("```", begin, StringComparison.Ordinal)];
     }
 
     [GeneratedRegex(@"message (?<name>\w+) \{[^}]*// (?<kind>\d+), of (?<of>\w+)")]

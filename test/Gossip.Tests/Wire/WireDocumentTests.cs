@@ -58,11 +58,15 @@ public class WireDocumentTests
             Check(message, message, bytes, used);
         }
 
-        var shared = AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0, GoldenPackets.A), MessageKind.Proposal, 1, id: 1, [[1], [2]]);
+        var shared = AgreementPacket.Write(
+            new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0, GoldenPackets.A), MessageKind.Proposal, 1, id: 1, [[1], [2]]);
         Check("two proposals", Root, shared.AsSpan(PacketHeader.Size), used);
 
         // The packets must exercise the schema, or the check above would prove little.
-        string[] unused = [.. from message in Schema from number in message.Value.Keys where !used.Contains((message.Key, number)) select $"{message.Key}.{number}"];
+        string[] unused =
+        [
+            .. from message in Schema from number in message.Value.Keys where !used.Contains((message.Key, number)) select $"{message.Key}.{number}",
+        ];
         Assert.Equal(NotWritten.Order(StringComparer.Ordinal), unused.Order(StringComparer.Ordinal));
     }
 
@@ -72,26 +76,56 @@ public class WireDocumentTests
         var reply = MessagePayload.Empty.WithReplyType(MessageTypeNumber.FromName("price")).WithReplyHeaders(new Dictionary<string, string> { ["k"] = "v" });
         var (node, time, random) = (NodeId.Read([.. Enumerable.Repeat((byte)1, NodeId.Size)]), DateTimeOffset.UnixEpoch, new RandomValues(seed: 1));
         var key = new RingKey(new byte[32], GossipCipher.ChaCha20Poly1305);
-        var activity = new NodeActivity { SiloDigest = 1, AwaitsTable = true, KnowsTable = true, TrustsEmptyDirectories = true, HasUnacknowledgedRecovery = true, IsSlowFlushSingle = true, SlowFlush = TimeSpan.FromSeconds(1), MessagesSent = 1, MessagesReceived = 1, HandlerErrors = 1, MessagesWaiting = 1, HandlersRunning = 1, HealthScore = 1 };
+        var activity = new NodeActivity
+        {
+            SiloDigest = 1,
+            AwaitsTable = true,
+            KnowsTable = true,
+            TrustsEmptyDirectories = true,
+            HasUnacknowledgedRecovery = true,
+            IsSlowFlushSingle = true,
+            SlowFlush = TimeSpan.FromSeconds(1),
+            MessagesSent = 1,
+            MessagesReceived = 1,
+            HandlerErrors = 1,
+            MessagesWaiting = 1,
+            HandlersRunning = 1,
+            HealthScore = 1,
+        };
         return
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", RecordFormat.EncodeWrite([random.Record()])),
-            ("AgreementNotice", (random.Notice() with { IsDamaged = true, IsStopping = true, Loopback = Guid.AllBitsSet, GoneEarlier = [new(node, Guid.AllBitsSet)] }).Encode()),
-            ("RegisterCopy", AgreementFormat.Encode(new RegisterCopy(default, default, Position.None, 0, default, null, null) { Consent = Guid.AllBitsSet, Remoteness = 1, IsLeaving = true })),
+            ("AgreementNotice",
+                (random.Notice() with { IsDamaged = true, IsStopping = true, Loopback = Guid.AllBitsSet, GoneEarlier = [new(node, Guid.AllBitsSet)] })
+                    .Encode()),
+            ("RegisterCopy",
+                AgreementFormat.Encode(
+                    new RegisterCopy(default, default, Position.None, 0, default, null, null) { Consent = Guid.AllBitsSet, Remoteness = 1, IsLeaving = true })),
             ("ReplicaIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
             (Root, Convert.FromHexString(TableAnnouncerTests.GoldenBody)),
             ("TableRivalry", new TableRivalry(TableAnnouncerTests.Side, TableAnnouncerTests.Side).Encode()),
             ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),
             ("BackupHeader", WireEncoding.Encode(new BackupHeader(1, 2, 3, "a"), BackupHeader.Write)),
-            ("BackupBlock", WireEncoding.Encode(new BackupBlock([new("a", PayloadKind.Text, new byte[1], new(1), new byte[1])], new byte[1]), BackupBlock.Write)),
+            ("BackupBlock",
+                WireEncoding.Encode(new BackupBlock([new("a", PayloadKind.Text, new byte[1], new(1), new byte[1])], new byte[1]), BackupBlock.Write)),
             .. from record in Hostile.LogReaderFuzzTests.Records() from frame in record select ("LogRecords", frame),
             ("FileList", new FileList(new(1, 2, 3), [new(4, 5, 6)]).Encode()),
             ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
-            ("Interests", InterestFormat.Encode(new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) }).Encoded.ToArray()),
-            ("Publication", new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)]) { Origin = new(node, 1), Number = 2, ValueType = MessageTypeNames.First }.Encode().ToArray()),
+            ("Interests",
+                InterestFormat.Encode(
+                    new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) })
+                    .Encoded.ToArray()),
+            ("Publication",
+                new Publication("a", 200, MessagePayload.FromBytes(new byte[1]), GroupsOnly: true, [new("g", node)])
+                {
+                    Origin = new(node, 1),
+                    Number = 2,
+                    ValueType = MessageTypeNames.First,
+                }.Encode().ToArray()),
             ("Answer", WireEncoding.Encode(reply, static (ref WireWriter writer, MessagePayload payload) =>
-                AnswerFields.Write(ref writer, AnswerFields.Of(MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1))).ToArray()),
+                AnswerFields.Write(ref writer, AnswerFields.Of(MessageKind.Reply, default, new Answer(SendOutcome.Handled, Reply: payload), count: 1)))
+                    .ToArray()),
             ("Envelope", Envelope.EncodeBroadcast(1, MessageTypeNumber.FromName("price"), default, default, headers: null).ToArray()),
             ("CoordinationChange", OperationFormat.Encode(new EnlargeStore { Floor = 2 })),
             ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),
@@ -104,12 +138,28 @@ public class WireDocumentTests
             ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
             ("JoinRequest", JoinBody(MessageKind.JoinRequest)),
             ("JoinReply", JoinBody(MessageKind.JoinReply)),
-            ("Packet", WireEncoding.Encode(new LaneHeader { Lane = 1, Probe = PathProbe.Challenge }, static (ref WireWriter writer, LaneHeader header) => header.Write(ref writer))),
-            (Root, WireEncoding.Encode(new ProbeMessage { Features = NodeFeatures.Lanes }, static (ref writer, ping) => ping.Write(ref writer, MessageKind.Ping))),
-            (Root, WireEncoding.Encode(new LaneHeader { Lane = 1, ReadsBundles = true, LetsMessagesWait = true }, static (ref writer, header) => header.Write(ref writer))),
+            ("Packet",
+                WireEncoding.Encode(
+                    new LaneHeader { Lane = 1, Probe = PathProbe.Challenge },
+                    static (ref WireWriter writer, LaneHeader header) => header.Write(ref writer))),
+            (Root,
+                WireEncoding.Encode(new ProbeMessage { Features = NodeFeatures.Lanes }, static (ref writer, ping) => ping.Write(ref writer, MessageKind.Ping))),
+            (Root,
+                WireEncoding.Encode(
+                    new LaneHeader { Lane = 1, ReadsBundles = true, LetsMessagesWait = true },
+                    static (ref writer, header) => header.Write(ref writer))),
             ("Envelope", Envelope.ImpatientMark.ToArray()),
-            ("Envelope", Envelope.EncodeBody(MessageMode.Reliable, 200, MessagePayload.Empty, default, headers: null, TimeSpan.FromSeconds(1), hops: 1, origin: new(GoldenPackets.A, IsMember: true)).ToArray()),
-            ("Bundle", BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4]) { FirstObject = 0, MayNeedOrleans = true, BypassesConverter = true }).ToArray()),
+            ("Envelope",
+                Envelope.EncodeBody(
+                    MessageMode.Reliable, 200, MessagePayload.Empty, default, headers: null, TimeSpan.FromSeconds(1),
+                    hops: 1, origin: new(GoldenPackets.A, IsMember: true)).ToArray()),
+            ("Bundle",
+                BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4])
+                {
+                    FirstObject = 0,
+                    MayNeedOrleans = true,
+                    BypassesConverter = true,
+                }).ToArray()),
             ("Bundle", SharedTexts.Write([1], [])),
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
             ("LifelineMessage", WireEncoding.Encode(new LifelineMessage(GoldenPackets.A, true, 1, true, true, true), LifelineMessage.Write)),
@@ -123,7 +173,8 @@ public class WireDocumentTests
 
     private static byte[] JoinBody(MessageKind kind)
     {
-        var claim = new Gossip.Engine.ClaimStatement(Guid.AllBitsSet, Precedence: 1, Openings: 2, Token: Guid.AllBitsSet, OffersToken: kind == MessageKind.JoinRequest);
+        var claim = new Gossip.Engine.ClaimStatement(
+            Guid.AllBitsSet, Precedence: 1, Openings: 2, Token: Guid.AllBitsSet, OffersToken: kind == MessageKind.JoinRequest);
         var reader = new WireReader(WireEncoding.Encode(kind, (ref WireWriter writer, MessageKind kind) =>
             Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"), claim)));
         reader.Next();
@@ -145,7 +196,14 @@ public class WireDocumentTests
             ReplacesChanges = true,
             Next = question,
         };
-        AcceptorRequest[] requests = [new FetchChunk(position, [position], 1), new Inquiry(bytes), new Query(position, WantsDelta: true, questions), new Heartbeat(true), new Prepare(Ballot.None, position) { Bases = [position] }];
+        AcceptorRequest[] requests =
+        [
+            new FetchChunk(position, [position], 1),
+            new Inquiry(bytes),
+            new Query(position, WantsDelta: true, questions),
+            new Heartbeat(true),
+            new Prepare(Ballot.None, position) { Bases = [position] },
+        ];
         AcceptorReply[] replies =
         [
             new StateChunk(position, position, 1, bytes, EndsPiece: true),

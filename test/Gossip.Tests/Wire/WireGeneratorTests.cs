@@ -26,7 +26,9 @@ public class WireGeneratorTests
     {
         Driver().RunGeneratorsAndUpdateCompilation(Compile(declaration), out var output, out _, Token);
 
-        Assert.Contains(output.GetParseDiagnostics(Token), error => error.Severity == DiagnosticSeverity.Error && error.GetMessage(null).Contains(problem, StringComparison.Ordinal));
+        Assert.Contains(
+            output.GetParseDiagnostics(Token),
+            error => error.Severity == DiagnosticSeverity.Error && error.GetMessage(null).Contains(problem, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -141,7 +141,9 @@ internal static class CacheScenarios
         await DemandSameMembersAsync([other], Task.WhenAll(stopping, farm.PauseAsync(oldest, 3), farm.World.PassAsync(6)));
     }
 
-    /// <summary>The second oldest node returns from a partition. It and half of the nodes suspect each other, and disagree about a node that was paused.</summary>
+    /// <summary>
+    /// The second oldest node returns from a partition. It and half of the nodes suspect each other, and disagree about a node that was paused.
+    /// </summary>
     private static async Task CreateRivalCoordinatorsAsync(Farm farm)
     {
         var rival = farm[1];
@@ -184,7 +186,8 @@ internal static class CacheScenarios
         string[] keys = [.. from before in "+-" from here in "WR." from there in "WR." select $"{before}{here}{there}"];
         await Task.WhenAll(keys.Where(static key => key[0] == '+').Select(key => one.SetStringAsync(key, "old")));
         var split = farm.SplitAsync(half, 20);
-        await Task.WhenAll([.. keys.Select(key => ChangeAsync(one, key, key[1], "one")), .. keys.Select(key => ChangeAsync(other, key, key[2], "other")), split]);
+        await Task.WhenAll(
+            [.. keys.Select(key => ChangeAsync(one, key, key[1], "one")), .. keys.Select(key => ChangeAsync(other, key, key[2], "other")), split]);
         farm.Users.Patience = null;
         await farm.World.PassAsync(8);
         foreach (var key in keys)
@@ -212,7 +215,8 @@ internal static class CacheScenarios
         var before = processes.ConvertAll(MemberOf);
         await fault;
         Demand(before.SequenceEqual(processes.Select(MemberOf)), "overload has cost a node its entries");
-        Demand(processes is [_] || processes.TrueForAll(static process => process.Get<CacheNode>().Manager.Link!.Table.Ties == 0), "overload has split the cache");
+        Demand(
+            processes is [_] || processes.TrueForAll(static process => process.Get<CacheNode>().Manager.Link!.Table.Ties == 0), "overload has split the cache");
 
         static CacheMember? MemberOf(NodeProcess process) => process.Get<CacheNode>().Manager.Link!.Own;
     }
@@ -240,7 +244,8 @@ internal static class CacheScenarios
 
     private static async Task SignOutBehindWriteAsync(Farm farm)
     {
-        var (early, late, users) = (farm[1].Get<IDistributedCache>(), farm[0].Get<IDistributedCache>(), Enumerable.Range(0, 30).Select(static i => $"user/{i}"));
+        var (early, late, users) =
+            (farm[1].Get<IDistributedCache>(), farm[0].Get<IDistributedCache>(), Enumerable.Range(0, 30).Select(static i => $"user/{i}"));
         var waiting = Task.WhenAll([farm.PauseAsync(farm[2], 5), .. users.Select(user => early.SetStringAsync(user, "signed in"))]);
         await farm.World.PassAsync(1);
         await Task.WhenAll([waiting, .. users.Select(user => late.RemoveAsync(user))]);

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Caching.Hybrid;
 
 namespace Gossip.World;
 
-/// <summary>Writes and reads a few keys from all nodes at once, and checks that no read gets an old value, and that no entry is lost without a reason.</summary>
+/// <summary>
+/// Writes and reads a few keys from all nodes at once, and checks that no read gets an old value, and that no entry is lost without a reason.
+/// </summary>
 internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
 {
     private const int BusyKeys = 12, RestingKeys = 150, Prices = 4;

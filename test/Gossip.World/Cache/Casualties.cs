@@ -29,12 +29,14 @@ internal sealed class Casualties(NodeWorld world)
     {
         side.ForEach(process => Strike(process, seconds));
         var (others, end) = (world.Processes.FindAll(process => process.IsRunning && !side.Contains(process)), _strickenUntil[side[0]]);
-        if (end > _splitUntil && Tables.Any(table => CountMembers(table, side) is var near && CountMembers(table, others) <= near && 2 * near <= table.Members.Length))
+        if (end > _splitUntil
+            && Tables.Any(table => CountMembers(table, side) is var near && CountMembers(table, others) <= near && 2 * near <= table.Members.Length))
         {
             _splitUntil = end;
         }
 
-        static int CountMembers(PartitionTable table, List<NodeProcess> processes) => processes.Count(process => table.Members.Any(member => member.Node == process.Node.Instance));
+        static int CountMembers(PartitionTable table, List<NodeProcess> processes) =>
+            processes.Count(process => table.Members.Any(member => member.Node == process.Node.Instance));
     }
 
     public void CutLink(NodeProcess one, NodeProcess other, double seconds) => _cutLinks.Add((one, other, world.Time.Now + TimeSpan.FromSeconds(seconds)));
@@ -51,7 +53,8 @@ internal sealed class Casualties(NodeWorld world)
         var stricken = _strickenUntil.Keys.Where(process => IsStricken(process, now)).ToDictionary(static process => process.Node.Instance);
         foreach (var table in Tables)
         {
-            var members = table.Where(member => stricken.TryGetValue(member.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
+            var members = table.Where(
+                member => stricken.TryGetValue(member.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
             var isOutvoted = 2 * PartitionTable.CountOf(members) > table.Members.Length && table.In(members).Any(member => !stricken[member.Node].HasCrashed);
             if (members != 0)
             {

@@ -90,9 +90,14 @@ internal sealed class Farm
         foreach (var process in processes)
         {
             // Each pool gets its next thread at another time.
-            var (start, end) = (World.Time.Now + TimeSpan.FromSeconds(World.Between(0, 0.5)), World.Time.Now + TimeSpan.FromSeconds(seconds + World.Between(0, 0.5)));
+            var (start, end) =
+                (World.Time.Now + TimeSpan.FromSeconds(World.Between(0, 0.5)), World.Time.Now + TimeSpan.FromSeconds(seconds + World.Between(0, 0.5)));
             process.Get<CacheNode>().Heartbeats.QueueForPool = work =>
-                World.Time.After(World.Time.Now > start && World.Time.Now < end ? World.Between(TimeSpan.FromSeconds(0.3), end - World.Time.Now + TimeSpan.FromSeconds(0.4)) : default, work);
+                World.Time.After(
+                    World.Time.Now > start && World.Time.Now < end
+                        ? World.Between(TimeSpan.FromSeconds(0.3), end - World.Time.Now + TimeSpan.FromSeconds(0.4))
+                        : default,
+                    work);
         }
 
         if (processes is [var only])
@@ -150,9 +155,12 @@ internal sealed class Farm
     {
         if (!await World.UntilAsync(150, () => Running is var all && all.TrueForAll(process => ManagerOf(process).Leased?.Table is { } table
             && table.Members.Length == all.Count && table.Id == ManagerOf(all[0]).Link?.Table.Id
-            && table.Partitions.All(partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(Copies, all.Count)))))
+            && table.Partitions.All(
+                partition => partition.Readers == partition.Writers && PartitionTable.CountOf(partition.Readers) == Math.Min(Copies, all.Count)))))
         {
-            throw new ViolationException("progress", string.Join("; ", Running.Select(static process => $"{process}: {CacheHealth.Of(ManagerOf(process)).Description}")));
+            throw new ViolationException(
+                "progress",
+                string.Join("; ", Running.Select(static process => $"{process}: {CacheHealth.Of(ManagerOf(process)).Description}")));
         }
 
         await Users.ReadAllAsync(Running[^1]);
@@ -187,7 +195,8 @@ internal sealed class Farm
         for (Queue<long> numbers = []; !World.IsOver; await World.PassAsync(0.05))
         {
             _casualties.Observe();
-            numbers.Enqueue(Math.Max(numbers.LastOrDefault(), World.Processes.Max(static process => process.IsRunning ? ManagerOf(process).Link?.Table.Number : 0) ?? 0));
+            numbers.Enqueue(
+                Math.Max(numbers.LastOrDefault(), World.Processes.Max(static process => process.IsRunning ? ManagerOf(process).Link?.Table.Number : 0) ?? 0));
             if (numbers.Count > 20 && numbers.Last() - numbers.Dequeue() is > MaxTablesPerSecond and var tables)
             {
                 throw new ViolationException("calm", $"the cache has made {tables} tables in a second");

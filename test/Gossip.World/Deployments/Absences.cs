@@ -1,6 +1,8 @@
 namespace Gossip.World;
 
-/// <summary>Members that fall silent for long. The others must declare them dead and go on writing the table, and all must be members again afterwards.</summary>
+/// <summary>
+/// Members that fall silent for long. The others must declare them dead and go on writing the table, and all must be members again afterwards.
+/// </summary>
 internal static class Absences
 {
     public static readonly Layout Five = new(5, Seeds: 3);

@@ -18,7 +18,8 @@ internal static class BriefVoters
 
         await voter.Node.Store.SetAsync("color", "blue");
         await cluster.World.PassAsync(1);
-        if (standby.Node.CoordinationOrNull!.Host!.Agreement.Engine.Acceptor.Value?.State is not Coordination.CoordinationState copy || copy.Find("color") is null)
+        if (standby.Node.CoordinationOrNull!.Host!.Agreement.Engine.Acceptor.Value?.State is not Coordination.CoordinationState copy
+            || copy.Find("color") is null)
         {
             throw new ViolationException("writes-stay", $"{standby} neither votes on the lock store nor keeps a copy of it");
         }

@@ -62,7 +62,8 @@ internal sealed class DeliveryAlarms(Deployment cluster)
         var logged = Sender.Logged.FindAll(static id => id is RaisedEvent or EndedEvent);
         if (names != isNamed || (isNamed && health.Status != HealthStatus.Degraded) || !logged.SequenceEqual(events))
         {
-            throw new ViolationException("alarm", $"{moment}, the log has [{string.Join(", ", logged)}], and the node is {health.Status}: {health.Description}");
+            throw new ViolationException(
+                "alarm", $"{moment}, the log has [{string.Join(", ", logged)}], and the node is {health.Status}: {health.Description}");
         }
     }
 }

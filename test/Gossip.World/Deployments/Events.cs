@@ -152,6 +152,8 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
     {
         int[] machines = [.. Shuffled.Select(static instance => instance.Machine).Take(isOneLink ? 2 : int.MaxValue)];
         var (split, seconds) = (1 + world.Random.Next(Math.Max(1, machines.Length - 1)), world.Pick(AnyTime, AnyTime, 50));
-        return machines.Length < 2 ? Task.CompletedTask : cluster.Faults.CutAsync(machines[..split], machines[split..], seconds, world.Pick(true, false, false));
+        return machines.Length < 2
+            ? Task.CompletedTask
+            : cluster.Faults.CutAsync(machines[..split], machines[split..], seconds, world.Pick(true, false, false));
     }
 }

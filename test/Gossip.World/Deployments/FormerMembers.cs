@@ -57,7 +57,8 @@ internal static class FormerMembers
             var found = (node.Messages.Service.KnownPeers, transport.WindowCount, handled, transport.Counters.Replayed.Value);
             if (found != (kept, kept, messages, replays))
             {
-                throw new ViolationException("past-members", $"lanes, windows, messages and refused replays are {found}, and not {(kept, kept, messages, replays)}");
+                throw new ViolationException(
+                    "past-members", $"lanes, windows, messages and refused replays are {found}, and not {(kept, kept, messages, replays)}");
             }
         }
     }

@@ -20,7 +20,9 @@ internal static class Laptop
             await PauseForGoodAsync(cluster, victim, world.Pick(0, 0, 8));
             await KillAsync(cluster, victim);
             await (world.Pick(true, false, false) ? Recovery.DemandWorkingAsync(cluster) : world.PassAsync(world.Between(0, 8)));
-            var next = cluster.Instances.Count < 3 && world.Pick(true, false) ? cluster.Add() : world.Pick(cluster.Instances.FindAll(static one => !one.IsWanted));
+            var next = cluster.Instances.Count < 3 && world.Pick(true, false)
+                ? cluster.Add()
+                : world.Pick(cluster.Instances.FindAll(static one => !one.IsWanted));
             next.IsWanted = true;
             await cluster.StartAsync(next);
             await Recovery.DemandWorkingAsync(cluster);

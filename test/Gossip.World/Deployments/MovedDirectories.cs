@@ -155,7 +155,8 @@ internal static class MovedDirectories
         await Task.WhenAll(cluster.Wanted.Select(cluster.StartAsync));
         return old.Disk!.Identity is { IsOutdated: true };
 
-        bool IsAlone() => newer is { IsEnding: false, Time.IsPaused: false } && cluster.Instances.TrueForAll(other => other == instance || other.Process.IsEnding);
+        bool IsAlone() =>
+            newer is { IsEnding: false, Time.IsPaused: false } && cluster.Instances.TrueForAll(other => other == instance || other.Process.IsEnding);
     }
 
     private static async Task DamageTablesAsync(Deployment cluster)

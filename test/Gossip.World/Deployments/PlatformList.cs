@@ -26,7 +26,9 @@ internal sealed class PlatformList(Deployment cluster)
 
     /// <summary>Whether two processes read this list, and no answer since the first one started has named either to the other.</summary>
     public bool HasHidden(NodeProcess started, NodeProcess running) =>
-        cluster.Layout.ListsAll && !HasNamed(running.Machine, started.Machine, started.StartedAt) && !HasNamed(started.Machine, running.Machine, started.StartedAt);
+        cluster.Layout.ListsAll
+        && !HasNamed(running.Machine, started.Machine, started.StartedAt)
+        && !HasNamed(started.Machine, running.Machine, started.StartedAt);
 
     public bool HasNamed(int machine, int reader, TimeSpan since) =>
         _answers.Exists(answer => answer.At >= since && answer.Reader == reader && answer.Machines.Contains(machine));
@@ -34,7 +36,8 @@ internal sealed class PlatformList(Deployment cluster)
     private string[] LookUp(int machine)
     {
         var now = cluster.World.Time.Now;
-        _history.Add((now, [.. cluster.Instances.Where(static one => one.IsWanted || !one.Process.Ended.IsCompleted).Select(static one => one.Machine), .. Stuck]));
+        _history.Add(
+            (now, [.. cluster.Instances.Where(static one => one.IsWanted || !one.Process.Ended.IsCompleted).Select(static one => one.Machine), .. Stuck]));
         var asOf = now - TimeSpan.FromSeconds(Lag(machine));
         _lastStates[machine] = _history.Find(entry => entry.Since >= asOf).Machines;
         var answer = Distort(machine, _lastStates[machine]);

@@ -85,7 +85,9 @@ internal static class Pods
         await cluster.World.UntilAsync(30, () => old[0].Process.HasCrashed);
         await Recovery.DemandWorkingAsync(cluster);
         var health = await added.Process.CheckHealthAsync();
-        Demand(health.Description!.Contains("`gossip store import FILE`", StringComparison.Ordinal), $"the store is empty, but the health check says: {health.Description}");
+        Demand(
+            health.Description!.Contains("`gossip store import FILE`", StringComparison.Ordinal),
+            $"the store is empty, but the health check says: {health.Description}");
     }
 
     /// <summary>Most pods crash, or are lost, while a rollout is stuck.</summary>
@@ -128,7 +130,9 @@ internal static class Pods
         await CutAsync(cluster, [cluster[0]], 60);
     }
 
-    /// <summary>The first node restarts while its late list has only itself. The new node must contact it, although its own list is empty for a while.</summary>
+    /// <summary>
+    /// The first node restarts while its late list has only itself. The new node must contact it, although its own list is empty for a while.
+    /// </summary>
     /// <remarks>To keep the earlier seeds is no mend. A cluster with an empty list would absorb a new one that starts at one of its old addresses.</remarks>
     public static async Task RestartBeforeListedAsync(Deployment cluster)
     {

@@ -1,6 +1,8 @@
 namespace Gossip.World;
 
-/// <summary>The coordinator outlives both other voters for minutes. When they return, the votes must not move to spare nodes that have ended meanwhile.</summary>
+/// <summary>
+/// The coordinator outlives both other voters for minutes. When they return, the votes must not move to spare nodes that have ended meanwhile.
+/// </summary>
 internal static class ReturningQuorum
 {
     public static Layout Five { get; } = new(5, Seeds: 3, Directories.All);

@@ -334,7 +334,9 @@ internal static class Scripts
         await Task.WhenAll([site.StopAsync(), .. old.Select(cluster.StopAsync)]);
     }
 
-    /// <summary>A worker restarts while no silo runs, so its seed provider lists nobody. New silos must still learn of the table on the worker's disk.</summary>
+    /// <summary>
+    /// A worker restarts while no silo runs, so its seed provider lists nobody. New silos must still learn of the table on the worker's disk.
+    /// </summary>
     private static async Task RestartWorkerBesideEmptyListAsync(Deployment cluster)
     {
         var disk = cluster.World.CreateDisk();

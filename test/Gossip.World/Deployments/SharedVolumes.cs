@@ -86,7 +86,9 @@ internal static class SharedVolumes
         await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 
-    /// <summary>The directory moves on while its first machine still hangs. The copy on the second machine must be marked, and the directory must not.</summary>
+    /// <summary>
+    /// The directory moves on while its first machine still hangs. The copy on the second machine must be marked, and the directory must not.
+    /// </summary>
     public static async Task ReattachAndMoveAsync(Deployment cluster)
     {
         var reattaching = TryReattachAsync(cluster, cluster[2]);
@@ -123,7 +125,9 @@ internal static class SharedVolumes
             health = hung is { IsRunning: true, Time.IsPaused: false } ? await hung.CheckHealthAsync() : null;
         }
 
-        if (hung.Node.RuntimeOrNull?.Claim is { IsHeld: true } && successor.Node.FatalError is TableStoreException { Failure: TableStoreFailure.InUse } && successor.IsRunning)
+        if (hung.Node.RuntimeOrNull?.Claim is { IsHeld: true }
+            && successor.Node.FatalError is TableStoreException { Failure: TableStoreFailure.InUse }
+            && successor.IsRunning)
         {
             cluster.World.Causes.Add(KnownLimit.NewOwnerStopped);
         }

@@ -15,7 +15,9 @@ internal static class SlowDisks
         {
             var health = await voter.Process.CheckHealthAsync();
             var activity = await cluster[0].Node.GetActivityAsync(voter.Node.Id);
-            Demand(health.Status == HealthStatus.Degraded && health.Description!.Contains("faster or less busy disk", StringComparison.Ordinal), $"{voter} says: {health.Description}");
+            Demand(
+                health.Status == HealthStatus.Degraded && health.Description!.Contains("faster or less busy disk", StringComparison.Ordinal),
+                $"{voter} says: {health.Description}");
             Demand(voter.Process.Logged.Count(static id => id == FlushIsSlow) is 1 or 2, $"{voter} has not warned once for each store");
             Demand(activity?.SlowFlush >= TimeSpan.FromSeconds(1), $"{voter} reports the flush {activity?.SlowFlush}");
             Demand(!activity!.IsSlowFlushSingle, $"{voter} reports a single slow flush");
@@ -24,7 +26,9 @@ internal static class SlowDisks
         cluster.Wanted.ForEach(static voter => voter.Disk!.FlushTime = TimeSpan.FromSeconds(6));
         Task write = cluster[0].Node.Store.SetAsync("slow", MessagePayload.FromText("a"));
         await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Demand(write.Exception?.Message.Contains("faster or less busy disk", StringComparison.Ordinal) == true, $"a failed write says: {write.Exception?.Message}");
+        Demand(
+            write.Exception?.Message.Contains("faster or less busy disk", StringComparison.Ordinal) == true,
+            $"a failed write says: {write.Exception?.Message}");
 
         cluster.Wanted.ForEach(static voter => voter.Disk!.FlushTime = TimeSpan.Zero);
         await cluster.World.PassAsync(30);

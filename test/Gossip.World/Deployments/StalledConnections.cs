@@ -2,7 +2,9 @@ using System.Buffers;
 
 namespace Gossip.World;
 
-/// <summary>After an outage, TCP can wait for as long again before it retransmits. A connection that still works in the other direction is replaced too.</summary>
+/// <summary>
+/// After an outage, TCP can wait for as long again before it retransmits. A connection that still works in the other direction is replaced too.
+/// </summary>
 internal static class StalledConnections
 {
     /// <summary>TCP retransmits after 25.4 and 51 s, so an old connection stays stalled for over 20 s after this cut.</summary>

@@ -14,7 +14,8 @@ internal static class WrongServices
 
         var health = await cluster[0].Process.CheckHealthAsync();
         DemandLoggedOnce(cluster, UnlistedEvent);
-        if (!cluster[0].Node.IsUnlisted || !health.Description!.Contains("headless Service (clusterIP: None) with publishNotReadyAddresses", StringComparison.Ordinal))
+        if (!cluster[0].Node.IsUnlisted
+            || !health.Description!.Contains("headless Service (clusterIP: None) with publishNotReadyAddresses", StringComparison.Ordinal))
         {
             throw new ViolationException("advice", $"an unlisted node is {health.Status}: {health.Description}");
         }

@@ -25,7 +25,8 @@ internal sealed class NodeProcess : IHostLifetime
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton<ILoggerFactory>(new ProcessLog(world, this)).AddGossip(options =>
         {
-            (options.ClusterName, options.BindAddress, options.Network) = ("simulated", world.Network.IsLaptop ? null : $"{_transport.LocalEndpoint}", _transport);
+            (options.ClusterName, options.BindAddress, options.Network) =
+                ("simulated", world.Network.IsLaptop ? null : $"{_transport.LocalEndpoint}", _transport);
             options.Machine = new SimulatedMachine(
                 Time,
                 world.Random.NextUInt64(),
@@ -88,7 +89,8 @@ internal sealed class NodeProcess : IHostLifetime
     public T Get<T>()
         where T : notnull => _host.Services.GetRequiredService<T>();
 
-    public async Task<HealthReportEntry> CheckHealthAsync() => (await Get<HealthCheckService>().CheckHealthAsync(static check => check.Name == "gossip")).Entries["gossip"];
+    public async Task<HealthReportEntry> CheckHealthAsync() =>
+        (await Get<HealthCheckService>().CheckHealthAsync(static check => check.Name == "gossip")).Entries["gossip"];
 
     public Task PassAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Time);
 

@@ -125,7 +125,8 @@ internal sealed class MessagingRun
         && _processes.All(other => other.IsRunning && process.Node.View.Find(other.Node.Id)?.Instance == other.Node.Instance);
 
     private static bool IsEmpty(GossipNode node) =>
-        node.Messages.Service.InFlight == 0 && node.Messages.Service.RunningHandlers == 0 && node.Messages.Service.PartBytes == 0 && node.Streams.Service.TrackedEntryCount == 0;
+        node.Messages.Service.InFlight == 0 && node.Messages.Service.RunningHandlers == 0
+        && node.Messages.Service.PartBytes == 0 && node.Streams.Service.TrackedEntryCount == 0;
 
     private async Task DemandAsync(Func<bool> condition, string problem)
     {
@@ -145,9 +146,13 @@ internal sealed class MessagingRun
 
         foreach (var process in _processes)
         {
-            if (process is { HasCrashed: false, Node: var node } && (node.Messages.Service.RunningHandlers > 2 * _options.HandlerConcurrency || node.Messages.Service.PartBytes > _options.HandlerBytes))
+            if (process is { HasCrashed: false, Node: var node }
+                && (node.Messages.Service.RunningHandlers > 2 * _options.HandlerConcurrency || node.Messages.Service.PartBytes > _options.HandlerBytes))
             {
-                throw new ViolationException(Bounds, $"node {process.Machine} runs {node.Messages.Service.RunningHandlers} handlers, and keeps {node.Messages.Service.PartBytes} bytes of parts");
+                throw new ViolationException(
+                    Bounds,
+                    $"node {process.Machine} runs {node.Messages.Service.RunningHandlers} handlers, "
+                    + $"and keeps {node.Messages.Service.PartBytes} bytes of parts");
             }
         }
     }

@@ -51,7 +51,9 @@ internal sealed class Receivers(NodeWorld world, Deliveries deliveries, Uploads 
         {
             try
             {
-                await node.Topics.SubscribeAsync(pattern, (context, token) => HandleAsync(node, context, part, token), new SubscribeOptions { QueueGroup = group }).ConfigureAwait(false);
+                await node.Topics
+                    .SubscribeAsync(pattern, (context, token) => HandleAsync(node, context, part, token), new SubscribeOptions { QueueGroup = group })
+                    .ConfigureAwait(false);
                 return;
             }
             catch (GossipException)

@@ -51,13 +51,17 @@ internal sealed class Senders(NodeWorld world, Deliveries deliveries, Uploads up
         switch (world.Random.Next(12))
         {
             case 0 or 1:
-                await Task.WhenAll(Enumerable.Range(0, 1 + world.Random.Next(LongestBurst)).Select(_ => SendAsync(node, Target.Node(to), Receivers.Ordered, options))).ConfigureAwait(false);
+                await Task.WhenAll(
+                    Enumerable.Range(0, 1 + world.Random.Next(LongestBurst)).Select(_ => SendAsync(node, Target.Node(to), Receivers.Ordered, options)))
+                    .ConfigureAwait(false);
                 break;
             case 2:
                 await SendAsync(node, Target.All, Receivers.Plain, options).ConfigureAwait(false);
                 break;
             case 3:
-                await SendAsync(node, Target.Node(to), world.Random.Next(3) == 0 ? Receivers.Unhandled : Receivers.Plain, options with { Delivery = Delivery.BestEffort }).ConfigureAwait(false);
+                await SendAsync(
+                    node, Target.Node(to), world.Random.Next(3) == 0 ? Receivers.Unhandled : Receivers.Plain, options with { Delivery = Delivery.BestEffort })
+                    .ConfigureAwait(false);
                 break;
             case 4 or 5:
                 await AskAsync(node, to, options.Timeout).ConfigureAwait(false);
@@ -80,7 +84,8 @@ internal sealed class Senders(NodeWorld world, Deliveries deliveries, Uploads up
         }
     }
 
-    private Task<SendResult?> SendAsync(GossipNode node, Target target, int type, SendOptions options) => SendAsync(node, target, type, options, Work(), world.Random.Next(LargestFilling));
+    private Task<SendResult?> SendAsync(GossipNode node, Target target, int type, SendOptions options) =>
+        SendAsync(node, target, type, options, Work(), world.Random.Next(LargestFilling));
 
     private async Task<SendResult?> SendAsync(GossipNode node, Target target, int type, SendOptions options, TimeSpan work, int filling)
     {
@@ -111,7 +116,9 @@ internal sealed class Senders(NodeWorld world, Deliveries deliveries, Uploads up
         var instance = node.View.Find(to)?.Instance ?? default;
         try
         {
-            var reply = await node.Messages.RequestAsync(to, Receivers.Question, Payload(number, Work(), 0), new RequestOptions { Timeout = timeout }).ConfigureAwait(false);
+            var reply = await node.Messages
+                .RequestAsync(to, Receivers.Question, Payload(number, Work(), 0), new RequestOptions { Timeout = timeout })
+                .ConfigureAwait(false);
             Record(number, instance, SendOutcome.Handled, null);
             if (BitConverter.ToInt64(reply.Encoded.Span) != number)
             {
@@ -166,5 +173,6 @@ internal sealed class Senders(NodeWorld world, Deliveries deliveries, Uploads up
 
     private TimeSpan Work() => world.Random.Next(2) == 0 ? TimeSpan.Zero : world.Between(TimeSpan.Zero, LongestWork);
 
-    private MessagePayload Payload(long number, TimeSpan work, int filling) => new SimulatedMessage(number, work, Fails: world.Random.Next(20) == 0 && filling > 0).ToPayload(filling);
+    private MessagePayload Payload(long number, TimeSpan work, int filling) =>
+        new SimulatedMessage(number, work, Fails: world.Random.Next(20) == 0 && filling > 0).ToPayload(filling);
 }

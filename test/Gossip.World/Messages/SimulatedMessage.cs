@@ -13,7 +13,10 @@ internal readonly record struct SimulatedMessage(long Number, TimeSpan Work, boo
     public static SimulatedMessage Read(MessageContext context)
     {
         var bytes = context.ReadBytes().Span;
-        return new(BinaryPrimitives.ReadInt64LittleEndian(bytes), TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(bytes[sizeof(long)..])), bytes[Size - 1] != 0);
+        return new(
+            BinaryPrimitives.ReadInt64LittleEndian(bytes),
+            TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(bytes[sizeof(long)..])),
+            bytes[Size - 1] != 0);
     }
 
     /// <param name="filling">The number of additional bytes.</param>

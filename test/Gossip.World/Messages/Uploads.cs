@@ -29,7 +29,11 @@ internal sealed class Uploads(NodeWorld world, Deliveries deliveries)
         Open++;
         try
         {
-            var headers = new Dictionary<string, string> { [SizeHeader] = size.ToString(CultureInfo.InvariantCulture), [SeedHeader] = seed.ToString(CultureInfo.InvariantCulture) };
+            var headers = new Dictionary<string, string>
+            {
+                [SizeHeader] = size.ToString(CultureInfo.InvariantCulture),
+                [SeedHeader] = seed.ToString(CultureInfo.InvariantCulture),
+            };
             await using var stream = await from.Streams.OpenAsync(to, Type, new StreamOptions { Headers = headers }).ConfigureAwait(false);
             for (var sent = 0; sent < size;)
             {

@@ -3,7 +3,9 @@ using Gossip.Registers;
 
 namespace Gossip.World;
 
-/// <summary>Three voters and perhaps a further member, with a key, disks and default timings. Each holds a lock. A failed call or a lost lock is a violation.</summary>
+/// <summary>
+/// Three voters and perhaps a further member, with a key, disks and default timings. Each holds a lock. A failed call or a lost lock is a violation.
+/// </summary>
 internal sealed class NetworkCluster(NodeWorld world)
 {
     private const int Parcel = 200;
@@ -19,7 +21,8 @@ internal sealed class NetworkCluster(NodeWorld world)
 
     public long Elections => Members.Sum(static member => StoreOf(member).Elections);
 
-    public NodeProcess Coordinator => Members.Where(static member => StoreOf(member).Engine.IsLeading).MaxBy(static member => StoreOf(member).Engine.Proposer.ChosenBallot)!;
+    public NodeProcess Coordinator =>
+        Members.Where(static member => StoreOf(member).Engine.IsLeading).MaxBy(static member => StoreOf(member).Engine.Proposer.ChosenBallot)!;
 
     /// <summary>The voters of the lock store, from the coordinator on.</summary>
     public List<NodeProcess> Voters
@@ -91,7 +94,8 @@ internal sealed class NetworkCluster(NodeWorld world)
         }
     }
 
-    public Task WriteAsync(NodeProcess member, int size) => member.Node.Store.SetAsync($"{member}/{size}/{++_names % 8}", MessagePayload.FromBytes(CreateBytes(size)));
+    public Task WriteAsync(NodeProcess member, int size) =>
+        member.Node.Store.SetAsync($"{member}/{size}/{++_names % 8}", MessagePayload.FromBytes(CreateBytes(size)));
 
     public async Task SendAsync(NodeProcess from, NodeProcess to, int size)
     {
@@ -115,10 +119,12 @@ internal sealed class NetworkCluster(NodeWorld world)
     /// <summary>Asks a voter to take over, as a client does that gets no answer.</summary>
     public void ForceTakeover()
     {
-        var member = world.Pick(Members.FindAll(static member => StoreOf(member).Engine is { IsVoter: true, IsLeading: false }) is [_, ..] others ? others : Members);
+        var member = world.Pick(
+            Members.FindAll(static member => StoreOf(member).Engine is { IsVoter: true, IsLeading: false }) is [_, ..] others ? others : Members);
         world.Note($"{member} takes over");
         var client = new NodeInstance(new NodeId(world.Random.NextUInt64()), 1);
-        var proposal = new Proposal(new Change(new ChangeId(client, 1), 1, default), TimeSpan.FromSeconds(5), TakeOver: true, Position.None, Questions: Questions.None);
+        var proposal =
+            new Proposal(new Change(new ChangeId(client, 1), 1, default), TimeSpan.FromSeconds(5), TakeOver: true, Position.None, Questions: Questions.None);
         StoreOf(member).Pump.Post((engine, now) => engine.OnProposal(now, proposal));
     }
 

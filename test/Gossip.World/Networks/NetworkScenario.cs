@@ -54,7 +54,9 @@ internal sealed class NetworkScenario(NodeWorld world)
         var rate = await MeasureRateAsync();
         if (rate > 1.5 * usualRate || _cluster.Elections > elections)
         {
-            throw new ViolationException("settles", $"{rate:F0} B/s in place of {usualRate:F0}, and {_cluster.Elections - elections} elections ({world.Result})");
+            throw new ViolationException(
+                "settles",
+                $"{rate:F0} B/s in place of {usualRate:F0}, and {_cluster.Elections - elections} elections ({world.Result})");
         }
     }
 
@@ -105,7 +107,8 @@ internal sealed class NetworkScenario(NodeWorld world)
         world.Result += $", from {sender}";
         Degrade(new LinkQuality(RoundTripMs: 2, mbit));
         var receivers = _cluster.Members.Where(member => member != sender).Take(2);
-        var counts = await Task.WhenAll(receivers.Select(to => _cluster.FloodAsync("a large message", callers, FloodSeconds, () => _cluster.SendAsync(sender, to, Size))));
+        var counts = await Task.WhenAll(
+            receivers.Select(to => _cluster.FloodAsync("a large message", callers, FloodSeconds, () => _cluster.SendAsync(sender, to, Size))));
         return Size * counts.Sum() * 3L / 2;
     }
 

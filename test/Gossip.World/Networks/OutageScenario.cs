@@ -1,8 +1,8 @@
 namespace Gossip.World;
 
 /// <summary>
-/// An accident strikes some machines, while each member holds a lock and begins four calls of each kind a second, without waiting for their answers. The healthy members
-/// keep their locks, and a follower's trouble does not replace a working coordinator.
+/// An accident strikes some machines, while each member holds a lock and begins four calls of each kind a second, without waiting for their answers.
+/// The healthy members keep their locks, and a follower's trouble does not replace a working coordinator.
 /// </summary>
 internal sealed class OutageScenario(NodeWorld world)
 {

@@ -11,7 +11,9 @@ internal sealed class RenewalPaths
     /// <summary>A voter receives the request, that voter flushes its vote, and the proposer receives the vote.</summary>
     private const int StepsOfRound = 3;
 
-    /// <summary>The holder sends, asks for a takeover and receives, and a voter receives. The rounds are a prepare, an unfinished accept, and the renewal's own.</summary>
+    /// <summary>
+    /// The holder sends, asks for a takeover and receives, and a voter receives. The rounds are a prepare, an unfinished accept, and the renewal's own.
+    /// </summary>
     private const int StepsOfRenewal = 4 + (3 * StepsOfRound);
 
     /// <summary>The time from the first renewal that is due until the holder gives up its locks.</summary>

@@ -30,7 +30,9 @@ internal static class ReturningLinks
         }
     }
 
-    /// <summary>A follower asks another voter who the coordinator is. An outage of all links delays that change until the voter has seen no round for seconds.</summary>
+    /// <summary>
+    /// A follower asks another voter who the coordinator is. An outage of all links delays that change until the voter has seen no round for seconds.
+    /// </summary>
     public static async Task DelayChangeAsync(NodeWorld world)
     {
         var cluster = await StartAsync(world);

@@ -38,7 +38,8 @@ internal sealed class Cascades(OverloadScene scene)
 
         Demand("no deadlock", calls, static call => call is { IsHandled: true, Seconds: < AtOnce });
 
-        Call ChainFrom(int step) => new(nodes[step % 2], nodes[(step + 1) % 2], _way, works[step % 2]) { Next = step + 1 < length ? ChainFrom(step + 1) : null };
+        Call ChainFrom(int step) =>
+            new(nodes[step % 2], nodes[(step + 1) % 2], _way, works[step % 2]) { Next = step + 1 < length ? ChainFrom(step + 1) : null };
     }
 
     /// <summary>The calls never come back, so the handler keeps its limit. That may be all that protects a database.</summary>

@@ -38,7 +38,8 @@ internal sealed class Hoarders(OverloadScene scene)
 
         Demand("unread inbox", (_world.Time.Now - start).TotalSeconds < AtOnce, "the publisher has waited again");
 
-        async Task<SendOutcome> PublishAsync() => (await publisher.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty)).Targets.Max(static target => target.Outcome);
+        async Task<SendOutcome> PublishAsync() =>
+            (await publisher.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty)).Targets.Max(static target => target.Outcome);
     }
 
     /// <summary>Each inbox stays within its own limits, but together they would take more than the memory allows.</summary>
@@ -119,7 +120,8 @@ internal sealed class Hoarders(OverloadScene scene)
         })));
         await _world.PassAsync(Learning);
 
-        var publishing = Task.WhenAll(Enumerable.Range(0, Publications).Select(_ => publisher.Topics.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty).AsTask()));
+        var publishing = Task.WhenAll(
+            Enumerable.Range(0, Publications).Select(_ => publisher.Topics.PublishAsync(Topic, (int)Work.Quick, MessagePayload.Empty).AsTask()));
         await _world.PassAsync(AtOnce);
         Demand("bounded", begun <= StatedHandlers, $"{begun} handlers run at once");
         var others = await scene.Users.CallAsync(_world.Pick(scene.All), _world.Pick(scene.Silos), Work.Quick, count: 10);

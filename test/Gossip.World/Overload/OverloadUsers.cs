@@ -2,7 +2,9 @@ using Gossip.Messaging;
 
 namespace Gossip.World;
 
-/// <summary>The calls and handlers of the <see cref="OverloadScenario"/>. Checks that each call is handled at most once, in order, and as its outcome says.</summary>
+/// <summary>
+/// The calls and handlers of the <see cref="OverloadScenario"/>. Checks that each call is handled at most once, in order, and as its outcome says.
+/// </summary>
 internal sealed class OverloadUsers(NodeWorld world)
 {
     /// <summary>The calls that the handlers of <see cref="Work.Plain"/> and <see cref="Work.Limited"/> run at once.</summary>

@@ -146,7 +146,9 @@ internal sealed class SteadyLoads
         Demand("waits", [.. quick, .. calls], static call => call.IsHandled);
     }
 
-    /// <summary>Workers wait for most of their timeout, and a burst adds a little too much. That may cost some calls, but no worker may run through its jobs.</summary>
+    /// <summary>
+    /// Workers wait for most of their timeout, and a burst adds a little too much. That may cost some calls, but no worker may run through its jobs.
+    /// </summary>
     /// <remarks>
     /// A handler refuses nothing until a call has timed out. The calls that it has begun by then are beyond its help, so they do not count against the burst.
     /// </remarks>
@@ -227,7 +229,10 @@ internal sealed class SteadyLoads
         var refused = excess.Count(static call => call.IsRefusedForRoom);
         var other = Array.Find(excess, static call => !call.IsRefusedForRoom);
         Demand("refused in time", refused >= 0.95 * excess.Length, $"{refused} of {excess.Length} failed calls were refused, but not {other}");
-        Demand("names the silo", calls.Where(static call => call.IsRefusedForRoom), static call => call.To.IsClient || call.Error!.Contains($"silo {call.To} ", StringComparison.Ordinal));
+        Demand(
+            "names the silo",
+            calls.Where(static call => call.IsRefusedForRoom),
+            static call => call.To.IsClient || call.Error!.Contains($"silo {call.To} ", StringComparison.Ordinal));
         Demand("recovers", [afterwards], static call => call.IsHandled && call.Seconds < call.Runs + AtOnce);
     }
 

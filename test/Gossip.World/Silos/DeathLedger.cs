@@ -105,7 +105,8 @@ internal sealed class DeathLedger(Deployment cluster, DeathTimeouts timeouts, bo
 
         protected override bool IsSameSilo(ClusterMember successor) => false;
 
-        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) => ledger.CheckPortsAsync(reporter, silo, timeout);
+        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+            ledger.CheckPortsAsync(reporter, silo, timeout);
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => DeathLedger.HasMajorityAsync(reporter);
 

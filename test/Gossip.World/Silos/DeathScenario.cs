@@ -5,7 +5,9 @@ namespace Gossip.World;
 /// <summary>Silos that report each other through crashes, lost hosts, and hiccups that must kill none.</summary>
 internal sealed class DeathScenario(Deployment cluster, DeathLedger ledger)
 {
-    /// <summary>The rules to play: the default, and votes after 15 s of silence. The others are injected bugs, which break the promise that they make.</summary>
+    /// <summary>
+    /// The rules to play: the default, and votes after 15 s of silence. The others are injected bugs, which break the promise that they make.
+    /// </summary>
     public static readonly Dictionary<string, (DeathTimeouts Timeouts, bool VotesOnSilence)> Rules = new(StringComparer.Ordinal)
     {
         [""] = (new(OfSilence: null, TimeSpan.FromSeconds(6)), false),
@@ -46,7 +48,8 @@ internal sealed class DeathScenario(Deployment cluster, DeathLedger ledger)
             await SettleAsync();
             var victim = World.Pick(cluster.Instances);
             var happen = World.Pick<Func<Instance, Task>>(
-                CrashAsync, LoseAsync, PauseAsync, CutAsync, BlockGossipAsync, _ => BlackOutAsync(), PartitionAsync, ResetAsync, RestartSidecarAsync, OutliveDeathAsync,
+                CrashAsync, LoseAsync, PauseAsync, CutAsync, BlockGossipAsync, _ => BlackOutAsync(), PartitionAsync,
+                ResetAsync, RestartSidecarAsync, OutliveDeathAsync,
                 CrashContainerAsync, LoseTransparentProxyAsync, ResetWindowsAsync);
             await happen(victim);
             ledger.Heal();
@@ -93,7 +96,9 @@ internal sealed class DeathScenario(Deployment cluster, DeathLedger ledger)
         await cut;
     }
 
-    /// <summary>A proxy that keeps ports closes its connections just as a cut begins. Only the size of its segments tells that from a container's crash.</summary>
+    /// <summary>
+    /// A proxy that keeps ports closes its connections just as a cut begins. Only the size of its segments tells that from a container's crash.
+    /// </summary>
     private async Task LoseTransparentProxyAsync(Instance victim)
     {
         World.Note($"{victim} gets a transparent proxy");
@@ -154,7 +159,8 @@ internal sealed class DeathScenario(Deployment cluster, DeathLedger ledger)
     /// <summary>Now and then, a reporter pauses while it counts.</summary>
     private async Task CutAsync(Instance victim)
     {
-        var (cut, reporter, pause) = (IsolateAsync(victim, World.Between(1, 35), isDeaf: World.Pick(false, true)), World.Pick(OthersOf(victim)), World.Between(3.5, 15));
+        var (cut, reporter, pause) =
+            (IsolateAsync(victim, World.Between(1, 35), isDeaf: World.Pick(false, true)), World.Pick(OthersOf(victim)), World.Between(3.5, 15));
         if (World.Pick(false, true))
         {
             await World.PassAsync(World.Between(0, 8));

@@ -3,7 +3,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.World;
 
-/// <summary>A node whose host does what the Orleans provider does in a silo or a client. Orleans itself needs real clocks, so the scenario plays its part.</summary>
+/// <summary>
+/// A node whose host does what the Orleans provider does in a silo or a client. Orleans itself needs real clocks, so the scenario plays its part.
+/// </summary>
 internal sealed class PlayedSilo : IMessageHost
 {
     public const string Tag = "web";
@@ -11,24 +13,25 @@ internal sealed class PlayedSilo : IMessageHost
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isClosed;
 
-    public PlayedSilo(NodeWorld world, int machine, bool isClient, IEnumerable<int> seeds, MessagingOptions? limits = null) => (IsClient, Process) = (isClient, new NodeProcess(
-        world,
-        machine,
-        disk: null,
-        options =>
-        {
-            options.Client = isClient;
-            options.Messaging = limits ?? options.Messaging;
-            options.MessageTypes.AddCodec(new StandInForOrleans());
-            seeds.ToList().ForEach(seed => options.Seeds.Add($"{world.Network.AddressOf(seed)}"));
-            options.EncryptionKeys.Add(new string('7', 64));
-            if (!isClient)
+    public PlayedSilo(NodeWorld world, int machine, bool isClient, IEnumerable<int> seeds, MessagingOptions? limits = null) =>
+        (IsClient, Process) = (isClient, new NodeProcess(
+            world,
+            machine,
+            disk: null,
+            options =>
             {
-                options.Tags.Add(Tag);
-                (options.Metadata["orleans.silo"], options.Metadata[IMessageHost.PausedKey]) = ($"n{machine}", "starting");
-            }
-        },
-        services => services.AddSingleton<IMessageHost>(this)));
+                options.Client = isClient;
+                options.Messaging = limits ?? options.Messaging;
+                options.MessageTypes.AddCodec(new StandInForOrleans());
+                seeds.ToList().ForEach(seed => options.Seeds.Add($"{world.Network.AddressOf(seed)}"));
+                options.EncryptionKeys.Add(new string('7', 64));
+                if (!isClient)
+                {
+                    options.Tags.Add(Tag);
+                    (options.Metadata["orleans.silo"], options.Metadata[IMessageHost.PausedKey]) = ($"n{machine}", "starting");
+                }
+            },
+            services => services.AddSingleton<IMessageHost>(this)));
 
     public NodeProcess Process { get; }
 

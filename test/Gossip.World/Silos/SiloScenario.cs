@@ -1,6 +1,8 @@
 namespace Gossip.World;
 
-/// <summary>Silos and a client that send by tag through rollouts, hiccups that Orleans outlasts, and crashes. Each node's copy of Orleans' table is late.</summary>
+/// <summary>
+/// Silos and a client that send by tag through rollouts, hiccups that Orleans outlasts, and crashes. Each node's copy of Orleans' table is late.
+/// </summary>
 internal sealed class SiloScenario(NodeWorld world, string? bug)
 {
     /// <summary>Bugs to inject: nodes that get no membership from Orleans, and silos that begin to serve without a notice.</summary>
@@ -36,7 +38,9 @@ internal sealed class SiloScenario(NodeWorld world, string? bug)
         }
 
         _all.ForEach(static silo => silo.IsAskedToStop = true);
-        world.Result = await world.UntilAsync(30, () => Users.Open == 0) ? $"{Users.Count} calls" : throw new ViolationException("progress", "a call does not end");
+        world.Result = await world.UntilAsync(30, () => Users.Open == 0)
+            ? $"{Users.Count} calls"
+            : throw new ViolationException("progress", "a call does not end");
     }
 
     /// <summary>A client knows a new silo only by gossip, which then declares that silo dead in a partition.</summary>

@@ -62,7 +62,8 @@ internal sealed class SiloUsers(NodeWorld world, List<PlayedSilo> silos)
             return call.Way switch
             {
                 Way.Publish => await node.Topics.PublishAsync(Topic, number) is { Succeeded: false } published ? $"{published}" : null,
-                Way.Gather => (await node.Messages.RequestEachAsync<int, int>(Everyone, number).ToListAsync()).Find(static each => !each.Succeeded)?.Error!.Message,
+                Way.Gather =>
+                    (await node.Messages.RequestEachAsync<int, int>(Everyone, number).ToListAsync()).Find(static each => !each.Succeeded)?.Error!.Message,
                 Way.AskOne => await node.Messages.RequestAsync<int, int>(anyOne, number) == number ? null : "a wrong reply",
                 _ => await node.Messages.SendAsync(call.Way == Way.Send ? Everyone : anyOne, number) is { Succeeded: false } sent ? $"{sent}" : null,
             };

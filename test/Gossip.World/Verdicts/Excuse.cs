@@ -7,11 +7,13 @@ internal record Excuse(string Text, string Page)
 {
     public static Excuse SuccessorLacksWrites { get; } = new("an automatic recovery has lost writes", "docs/features/table.md#automatic-recovery");
 
-    public static Excuse RemedyLacksWrites { get; } = new("an operator has given up writes whose copies were lost", "docs/orleans/outage.md#voters-are-permanently-lost");
+    public static Excuse RemedyLacksWrites { get; } = new(
+        "an operator has given up writes whose copies were lost", "docs/orleans/outage.md#voters-are-permanently-lost");
 
     public static Excuse MemoryLost { get; } = new("a cluster without data directories has lost its store", "docs/orleans/storage.md#data-directory");
 
-    public static Excuse EmptyDirectories { get; } = new("a cluster with data directories has started a new store", "docs/orleans/data-directories.md#missing-old-or-copied-directories");
+    public static Excuse EmptyDirectories { get; } = new(
+        "a cluster with data directories has started a new store", "docs/orleans/data-directories.md#missing-old-or-copied-directories");
 
     public static Excuse RivalSuccessor { get; } = new("a successor arose out of reach of its rival", "docs/reference/limits.md#two-tables");
 
@@ -21,7 +23,8 @@ internal record Excuse(string Text, string Page)
 
     public static Excuse DeletedPodsRunOn { get; } = new("pods that were deleted by force kept their own table", "docs/internals/node-list.md#two-tables");
 
-    public static Excuse ReturnedVolume { get; } = new("a volume returned after the cluster had replaced its table", "docs/orleans/data-directories.md#missing-old-or-copied-directories");
+    public static Excuse ReturnedVolume { get; } = new(
+        "a volume returned after the cluster had replaced its table", "docs/orleans/data-directories.md#missing-old-or-copied-directories");
 
     public static Excuse HolderInEachStore { get; } = new("two stores have each granted the lock", "docs/reference/limits.md#two-tables");
 
@@ -29,7 +32,8 @@ internal record Excuse(string Text, string Page)
 
     public static Excuse LostMajority { get; } = new("a lost majority needs an operator", "docs/orleans/outage.md#voters-are-permanently-lost");
 
-    public static Excuse NoRelay { get; } = new("no third member of the same cluster could relay", "docs/features/messaging.md#members-without-a-direct-connection");
+    public static Excuse NoRelay { get; } = new(
+        "no third member of the same cluster could relay", "docs/features/messaging.md#members-without-a-direct-connection");
 
     public static Excuse UnjoinedPublisher { get; } = new("a publisher had not joined the subscriber's cluster", "docs/features/topics.md#delivery");
 
@@ -37,7 +41,8 @@ internal record Excuse(string Text, string Page)
 
     public static Excuse CacheTie { get; } = new("the halves of a tie have served different values", "docs/features/caching.md#network-partitions-and-ties");
 
-    public static Excuse CacheCopiesLost { get; } = new("an entry was lost with its copies, or with the majority", "docs/features/caching.md#scaling-and-failures");
+    public static Excuse CacheCopiesLost { get; } = new(
+        "an entry was lost with its copies, or with the majority", "docs/features/caching.md#scaling-and-failures");
 
     public sealed override string ToString() => $"{Text} ({Page})";
 }

@@ -12,7 +12,8 @@ internal sealed class UnchosenSeal : RegisterBug
     public override IEnumerable<AcceptorRequest> Send(AcceptorRequest request)
     {
         yield return request;
-        if (request is not Accept accept || request.Register.Epoch == 0 || !_values.TryGetValue(accept.Delta.Base, out var held) || accept.Delta.ApplyTo(held) is not { NextConfiguration: { } next } sealedValue)
+        if (request is not Accept accept || request.Register.Epoch == 0 || !_values.TryGetValue(accept.Delta.Base, out var held)
+            || accept.Delta.ApplyTo(held) is not { NextConfiguration: { } next } sealedValue)
         {
             yield break;
         }

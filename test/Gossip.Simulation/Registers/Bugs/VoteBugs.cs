@@ -42,7 +42,15 @@ internal sealed class WrongBase : RegisterBug
                 state = state.Apply(change.Body.Span, out _);
             }
 
-            var forged = new RegisterValue { HistoryId = held.HistoryId, Configuration = held.Configuration, NextConfiguration = held.NextConfiguration, Position = news.After, Sessions = held.Sessions, State = state };
+            var forged = new RegisterValue
+            {
+                HistoryId = held.HistoryId,
+                Configuration = held.Configuration,
+                NextConfiguration = held.NextConfiguration,
+                Position = news.After,
+                Sessions = held.Sessions,
+                State = state,
+            };
             return base.Handle(accept with { Delta = ValueDelta.Of(forged) }, out reply);
         }
     }
@@ -134,7 +142,9 @@ internal sealed class ServedTooEarly : RegisterBug
     {
         public override AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)
         {
-            var known = node is null ? bug.Known(request.Register) : node.Proposer.Register == request.Register ? (node.Proposer.Configuration!, TableState.Empty) : null;
+            var known = node is null ? bug.Known(request.Register)
+                : node.Proposer.Register == request.Register ? (node.Proposer.Configuration!, TableState.Empty)
+                : null;
             var isEarly = Acceptor.Value is null && request is Prepare or Query && request.To == Acceptor.Self;
             if (!isEarly || known is not { } epoch)
             {

@@ -26,14 +26,16 @@ internal static class AnyMajority
             world.Network.Isolated = absent.Index;
             var before = world.Nodes.Where(node => node != absent).ToDictionary(node => node, node => node.Client.Answered);
             var commits = world.Counts[Happening.Commit];
-            if (!world.Run(bound, () => world.Counts[Happening.Commit] >= commits + Answers && before.All(node => node.Key.Client.Answered >= node.Value + Answers)))
+            if (!world.Run(
+                bound, () => world.Counts[Happening.Commit] >= commits + Answers && before.All(node => node.Key.Client.Answered >= node.Value + Answers)))
             {
                 throw new ViolationException(Rule, $"two connected nodes cannot write without node {absent.Index}: {world.Chosen.Latest}");
             }
         }
 
         world.Network.Isolated = null;
-        if (world.Chosen.Configurations.SkipWhile(voters => voters.Acceptors.Length < Nodes).FirstOrDefault(voters => voters.Acceptors.Length < Nodes) is { } fewer)
+        if (world.Chosen.Configurations.SkipWhile(voters => voters.Acceptors.Length < Nodes).FirstOrDefault(voters => voters.Acceptors.Length < Nodes)
+            is { } fewer)
         {
             throw new ViolationException(Rule, $"a fault lowered the number of voters for a while: {fewer}");
         }

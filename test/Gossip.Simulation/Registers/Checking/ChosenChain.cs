@@ -80,7 +80,10 @@ internal sealed class ChosenChain
         {
             if (!HistoryId.IsNone && !value.HistoryId.Succeeds(HistoryId))
             {
-                throw new ViolationException(Rule, $"{value.HistoryId} decides beside {HistoryId}: {position} in ballot {ballot} of {register}, by {string.Join(' ', voters)} of {value.Configuration}, sealed {value.NextConfiguration}");
+                throw new ViolationException(
+                    Rule,
+                    $"{value.HistoryId} decides beside {HistoryId}: {position} in ballot {ballot} of {register}, "
+                    + $"by {string.Join(' ', voters)} of {value.Configuration}, sealed {value.NextConfiguration}");
             }
 
             _lost.UnionWith(HistoryId.IsNone ? [] : [HistoryId]);

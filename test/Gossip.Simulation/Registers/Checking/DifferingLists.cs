@@ -13,7 +13,9 @@ internal static class DifferingLists
     public static void Watch(RegisterWorld world)
     {
         world.Run(Watched);
-        var all = world.Run(Watched, () => world.Chosen.Epoch > 0 || world.Nodes.Where(IsFounder).All(SaysWhy)); // sometimes a node has not reached the others for a while
+
+        // Sometimes a node has not reached the others for a while.
+        var all = world.Run(Watched, () => world.Chosen.Epoch > 0 || world.Nodes.Where(IsFounder).All(SaysWhy));
         if (world.Chosen.Epoch > 0)
         {
             RequireMajority(world);
@@ -23,7 +25,10 @@ internal static class DifferingLists
 
         if (!all)
         {
-            throw new ViolationException(Rule, $"not all founders say why nothing is founded: {string.Join("; ", world.Nodes.Where(IsFounder).Select(founder => founder.Engine.Diagnosis.DescribeUnavailability(founder.Clock.Now)))}");
+            throw new ViolationException(
+                Rule,
+                "not all founders say why nothing is founded: "
+                + $"{string.Join("; ", world.Nodes.Where(IsFounder).Select(founder => founder.Engine.Diagnosis.DescribeUnavailability(founder.Clock.Now)))}");
         }
 
         world.Counts.Count(world.Setup.Opening switch
@@ -74,5 +79,6 @@ internal static class DifferingLists
 
     private static bool SaysWhy(RegisterNode node) => Says(node, "has different initial nodes");
 
-    private static bool Says(RegisterNode node, string what) => node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now).Contains(what, StringComparison.Ordinal);
+    private static bool Says(RegisterNode node, string what) =>
+        node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now).Contains(what, StringComparison.Ordinal);
 }

@@ -26,7 +26,8 @@ internal sealed class LinearizationSearch<TState>
     private readonly Func<TState, ReadOnlyMemory<byte>> _save;
     private readonly HashSet<(ulong Done, string State)> _seen = [];
 
-    private LinearizationSearch(IReadOnlyList<IHistoryOperation<TState>> operations, Func<TState, ReadOnlyMemory<byte>> save) => (_operations, _save) = (operations, save);
+    private LinearizationSearch(IReadOnlyList<IHistoryOperation<TState>> operations, Func<TState, ReadOnlyMemory<byte>> save) =>
+        (_operations, _save) = (operations, save);
 
     /// <param name="operations">The operations.</param>
     /// <param name="start">The state before all of them.</param>

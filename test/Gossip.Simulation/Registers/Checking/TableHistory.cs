@@ -67,7 +67,9 @@ internal sealed class TableOperation : IHistoryOperation<TableState>
         _ => new RemoveRows([(Key, RowStamp)]),
     };
 
-    public override string ToString() => $"{Index}: {Kind} of {Client} at {Trace.Seconds(Begun):F4}..{(IsAnswered ? Trace.Seconds(Ended) : double.PositiveInfinity):F4} {Key}={Value} expecting {Expected.Number} -> {Result.Outcome} {(Seen?.Version ?? Result.Version).Number}";
+    public override string ToString() =>
+        $"{Index}: {Kind} of {Client} at {Trace.Seconds(Begun):F4}..{(IsAnswered ? Trace.Seconds(Ended) : double.PositiveInfinity):F4} {Key}={Value} expecting "
+        + $"{Expected.Number} -> {Result.Outcome} {(Seen?.Version ?? Result.Version).Number}";
 }
 
 /// <summary>All operations of all clients, in the order in which they began.</summary>

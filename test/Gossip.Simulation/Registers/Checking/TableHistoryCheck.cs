@@ -114,7 +114,9 @@ internal static class TableHistoryCheck
         var unanswered = history.Count(operation => !operation.IsAnswered && operation.Kind != TableOperationKind.Read && !known.Contains(operation));
         if (unexplained > unanswered)
         {
-            throw new ViolationException(SkippedVersion, $"{unexplained} versions up to {last} have no known change, but only {unanswered} changes have no answer");
+            throw new ViolationException(
+                SkippedVersion,
+                $"{unexplained} versions up to {last} have no known change, but only {unanswered} changes have no answer");
         }
     }
 
@@ -188,7 +190,9 @@ internal static class TableHistoryCheck
                 throw new ViolationException(Causality, $"{operation} saw what {maker} made later");
             }
 
-            if (operation.IsAnswered && operation.Result.Outcome == TableOutcome.Conflict && operation.Kind is TableOperationKind.Insert or TableOperationKind.Update)
+            if (operation.IsAnswered
+                && operation.Result.Outcome == TableOutcome.Conflict
+                && operation.Kind is TableOperationKind.Insert or TableOperationKind.Update)
             {
                 CheckLost(operation, makers);
             }

@@ -275,10 +275,14 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     }
 
     private AcceptorRequest Copy(AcceptorRequest request) =>
-        new AgreementFormat(new ValueFormat(_format)).TryRead(AgreementFormat.Encode(request), out AcceptorRequest read) ? read : throw new InvalidDataException($"{request} is not read as it was written.");
+        new AgreementFormat(new ValueFormat(_format)).TryRead(AgreementFormat.Encode(request), out AcceptorRequest read)
+            ? read
+            : throw new InvalidDataException($"{request} is not read as it was written.");
 
     private AcceptorReply Copy(AcceptorReply reply) =>
-        new AgreementFormat(new ValueFormat(_format)).TryRead(AgreementFormat.Encode(reply), out AcceptorReply read) ? read : throw new InvalidDataException($"{reply} is not read as it was written.");
+        new AgreementFormat(new ValueFormat(_format)).TryRead(AgreementFormat.Encode(reply), out AcceptorReply read)
+            ? read
+            : throw new InvalidDataException($"{reply} is not read as it was written.");
 
     /// <summary>Sends a message, which arrives later unless a fault prevents it.</summary>
     public void Post(Member from, NodeId to, Action<Member> deliver)
@@ -298,7 +302,8 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
                 {
                     from.RefusedBy.Add(there.Node);
                 }
-                else if (there.IsRunning && from.Life == life && !_cuts.Contains((from.Node, there.Node)) && !_cutLinks.Contains((from.Node, there.Node)) && HaveMet(from, there))
+                else if (there.IsRunning && from.Life == life && !_cuts.Contains((from.Node, there.Node))
+                    && !_cutLinks.Contains((from.Node, there.Node)) && HaveMet(from, there))
                 {
                     deliver(there);
                     CarryOut(there);

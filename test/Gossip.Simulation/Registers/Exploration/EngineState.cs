@@ -37,7 +37,9 @@ internal static class EngineState
         for (var level = of; level is not null && level != typeof(object); level = level.BaseType)
         {
             // The acceptors that do not answer influence the choice of voters, but no vote.
-            fields.AddRange(level.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly).Where(field => field.FieldType != typeof(AcceptorResponses)));
+            fields.AddRange(
+                level.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
+                    .Where(field => field.FieldType != typeof(AcceptorResponses)));
         }
 
         return [.. fields];
@@ -107,7 +109,10 @@ internal static class EngineState
                 hash.Add(guid.ToByteArray());
                 return;
             case IEnumerable items:
-                AddAll(hash, items, isOrdered: item is not IDictionary && !(item.GetType().IsGenericType && item.GetType().GetGenericTypeDefinition() == typeof(HashSet<>)));
+                AddAll(
+                    hash,
+                    items,
+                    isOrdered: item is not IDictionary && !(item.GetType().IsGenericType && item.GetType().GetGenericTypeDefinition() == typeof(HashSet<>)));
                 return;
         }
 

@@ -63,7 +63,11 @@ internal sealed class Exploration
         return exploration;
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{States} states, {Steps} steps, {Depth} deep, {(IsComplete ? "complete" : "not complete")}, {MostChosen} values chosen, epoch {LastEpoch}, {Violation?.Message ?? "no violation"}");
+    public override string ToString() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{States} states, {Steps} steps, {Depth} deep, {(IsComplete ? "complete" : "not complete")}, {MostChosen} values chosen, epoch {LastEpoch}, "
+            + $"{Violation?.Message ?? "no violation"}");
 
     private static ExploredWorld Next(ExploredWorld world, string name)
     {
@@ -75,7 +79,8 @@ internal sealed class Exploration
                 return next;
             }
 
-            world = steps.Find(step => step.What.StartsWith("void", StringComparison.Ordinal)).World ?? throw new ArgumentException($"'{name}' cannot happen, only: {string.Join("; ", steps.Select(step => step.What))}", nameof(name));
+            world = steps.Find(step => step.What.StartsWith("void", StringComparison.Ordinal)).World
+                ?? throw new ArgumentException($"'{name}' cannot happen, only: {string.Join("; ", steps.Select(step => step.What))}", nameof(name));
         }
     }
 

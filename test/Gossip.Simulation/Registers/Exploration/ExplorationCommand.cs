@@ -23,7 +23,8 @@ internal static class ExplorationCommand
             {
                 numbers.Add(number);
             }
-            else if (argument.StartsWith(Without, StringComparison.Ordinal) && Enum.TryParse<Reductions>(argument[Without.Length..], ignoreCase: true, out var without))
+            else if (argument.StartsWith(Without, StringComparison.Ordinal)
+                && Enum.TryParse<Reductions>(argument[Without.Length..], ignoreCase: true, out var without))
             {
                 reductions &= ~without;
             }
@@ -37,7 +38,8 @@ internal static class ExplorationCommand
             }
         }
 
-        if (numbers is not [var proposers, var operations, var reconfigurations, var duplicates, var restarts, var ticks, ..] || words.Except([Newcomer, Plain, Seen]).Any())
+        if (numbers is not [var proposers, var operations, var reconfigurations, var duplicates, var restarts, var ticks, ..]
+            || words.Except([Newcomer, Plain, Seen]).Any())
         {
             return 2;
         }

@@ -34,7 +34,8 @@ internal sealed record ExplorationBounds
 
     public void Note(RegisterValue latest) => Observations?.Add($"chosen {Describe(latest)}");
 
-    public void Note(int proposer, ProposalOutcome settled) => Observations?.Add($"p{proposer} answers {settled.Ticket}: {settled.Verdict} {(settled.Value is { } value ? Describe(value) : "")}");
+    public void Note(int proposer, ProposalOutcome settled) =>
+        Observations?.Add($"p{proposer} answers {settled.Ticket}: {settled.Verdict} {(settled.Value is { } value ? Describe(value) : "")}");
 
     private static string Describe(RegisterValue value) => $"in epoch {value.Configuration.Epoch}: {string.Join(' ', ((Notes)value.State).Texts)}";
 }
@@ -97,7 +98,8 @@ internal sealed class ExploredWorld
 
             foreach (var (vote, voters) in _votes)
             {
-                votes += Gossip.Primitives.SeededRandom.Mix(vote.Position.Digest.Low ^ vote.Ballot.Round ^ vote.Ballot.Proposer.Id.LowBits ^ ((ulong)voters << 40));
+                votes += Gossip.Primitives.SeededRandom.Mix(
+                    vote.Position.Digest.Low ^ vote.Ballot.Round ^ vote.Ballot.Proposer.Id.LowBits ^ ((ulong)voters << 40));
             }
 
             hash.Add(messages);
@@ -127,7 +129,13 @@ internal sealed class ExploredWorld
         }
 
         var proposers = Enumerable.Range(0, bounds.Proposers).Select(i => (new ExploredProposer(new NodeInstance(new NodeId((ulong)i + 1), 1)), 0UL));
-        var world = new ExploredWorld(bounds, acceptors.ToImmutable(), [.. proposers], [], ImmutableDictionary<(long, Ballot, Position), int>.Empty, ImmutableDictionary<long, RegisterValue>.Empty.Add(0, opening));
+        var world = new ExploredWorld(
+            bounds,
+            acceptors.ToImmutable(),
+            [.. proposers],
+            [],
+            ImmutableDictionary<(long, Ballot, Position), int>.Empty,
+            ImmutableDictionary<long, RegisterValue>.Empty.Add(0, opening));
         for (var i = 0; i < bounds.Proposers; i++)
         {
             world = world.Touch(i, proposer => proposer.Follow(Instant.Zero, opening.GetRegisterId(default), opening.Configuration, opening));
@@ -172,14 +180,18 @@ internal sealed class ExploredWorld
         {
             // All voters but one stay. So majorities of both epochs share the fewest acceptors.
             var seats = Seats(_acceptors.Length)[1..];
-            yield return ("reconfigure", With(_left with { Reconfigurations = 0 }, _messages).Touch(0, proposer => proposer.TryReconfigure(Instant.Zero, seats)));
+            yield return (
+                "reconfigure",
+                With(_left with { Reconfigurations = 0 }, _messages).Touch(0, proposer => proposer.TryReconfigure(Instant.Zero, seats)));
         }
 
         for (var i = 0; _left.Ticks > 0 && i < _proposers.Length; i++)
         {
             if (_proposers[i].Part.Proposer.NextDeadline < Instant.Never)
             {
-                yield return ($"tick p{i}", With(_left with { Ticks = _left.Ticks - 1 }, _messages).Touch(i, proposer => proposer.OnTick(proposer.NextDeadline)));
+                yield return (
+                    $"tick p{i}",
+                    With(_left with { Ticks = _left.Ticks - 1 }, _messages).Touch(i, proposer => proposer.OnTick(proposer.NextDeadline)));
             }
         }
     }
@@ -189,9 +201,11 @@ internal sealed class ExploredWorld
 
     private ExploredWorld With(ExplorationBounds left, ImmutableList<ExploredMessage> messages) => new(left, _acceptors, _proposers, messages, _votes, _chosen);
 
-    private bool Has(ImmutableArray<(ExploredAcceptor Part, ulong Hash)> acceptors) => _acceptors.Select(part => part.Hash).SequenceEqual(acceptors.Select(part => part.Hash));
+    private bool Has(ImmutableArray<(ExploredAcceptor Part, ulong Hash)> acceptors) =>
+        _acceptors.Select(part => part.Hash).SequenceEqual(acceptors.Select(part => part.Hash));
 
-    private bool Has(ImmutableArray<(ExploredProposer Part, ulong Hash)> proposers) => _proposers.Select(part => part.Hash).SequenceEqual(proposers.Select(part => part.Hash));
+    private bool Has(ImmutableArray<(ExploredProposer Part, ulong Hash)> proposers) =>
+        _proposers.Select(part => part.Hash).SequenceEqual(proposers.Select(part => part.Hash));
 
     private ExploredWorld Deliver(ExploredMessage message, out AcceptorReply reply)
     {
@@ -202,7 +216,8 @@ internal sealed class ExploredWorld
         return (message.Request, reply) switch
         {
             (Accept accept, Accepted) => world.Vote(message.Acceptor, accept.Ballot, held.Value!),
-            (Install { Accepted.IsNone: false } install, Installed) when held.AcceptedBallot == install.Accepted => world.Vote(message.Acceptor, install.Accepted, held.Value!),
+            (Install { Accepted.IsNone: false } install, Installed) when held.AcceptedBallot == install.Accepted =>
+                world.Vote(message.Acceptor, install.Accepted, held.Value!),
             _ => world,
         };
     }
@@ -243,7 +258,8 @@ internal sealed class ExploredWorld
 
     private void Check(ProposalOutcome settled)
     {
-        if (settled.Verdict == Verdict.Decided && (!_chosen.TryGetValue(settled.Value!.Position.Revision, out var chosen) || chosen.Position != settled.Value.Position))
+        if (settled.Verdict == Verdict.Decided
+            && (!_chosen.TryGetValue(settled.Value!.Position.Revision, out var chosen) || chosen.Position != settled.Value.Position))
         {
             throw new ViolationException(Rule, $"a change was called decided with {settled.Value!.Position}, which was not chosen");
         }
@@ -270,9 +286,13 @@ internal sealed class ExploredWorld
         foreach (var (revision, other) in chosen)
         {
             var (older, newer) = revision < value.Position.Revision ? (other, value) : (value, other);
-            if ((revision == value.Position.Revision && other.Position != value.Position) || !((Notes)newer.State).Texts.AsSpan().StartsWith(((Notes)older.State).Texts.AsSpan()))
+            if ((revision == value.Position.Revision && other.Position != value.Position)
+                || !((Notes)newer.State).Texts.AsSpan().StartsWith(((Notes)older.State).Texts.AsSpan()))
             {
-                throw new ViolationException(Rule, $"{older.Position} of {older.Configuration.Epoch} holds {string.Join(' ', ((Notes)older.State).Texts)}, {newer.Position} of {newer.Configuration.Epoch} holds {string.Join(' ', ((Notes)newer.State).Texts)}, and both were chosen");
+                throw new ViolationException(
+                    Rule,
+                    $"{older.Position} of {older.Configuration.Epoch} holds {string.Join(' ', ((Notes)older.State).Texts)}, "
+                    + $"{newer.Position} of {newer.Configuration.Epoch} holds {string.Join(' ', ((Notes)newer.State).Texts)}, and both were chosen");
             }
         }
 

@@ -21,9 +21,14 @@ internal sealed class FaultScript(RegisterWorld world)
 
     private Action[] Faults => world.Setup.HasOnlyPassingFaults ? Passing : world.Setup.HasConcertedFaults ? [.. Usual, .. _concerted.All(this)] : Usual;
 
-    private Action[] Passing => [Partition, CutOneWay, CutLink, CutLink, Pause, KillAny, KillProposer, SlowDisk, HangDisk, FailDisk, RestartOneByOne, RestartAll];
+    private Action[] Passing =>
+        [Partition, CutOneWay, CutLink, CutLink, Pause, KillAny, KillProposer, SlowDisk, HangDisk, FailDisk, RestartOneByOne, RestartAll];
 
-    private Action[] Usual => [Partition, Partition, CutOneWay, Pause, KillAny, KillAny, KillProposer, KillProposer, KillNewcomer, SlowDisk, HangDisk, Retire, Retire, RestartOneByOne, RestartAll];
+    private Action[] Usual =>
+    [
+        Partition, Partition, CutOneWay, Pause, KillAny, KillAny, KillProposer, KillProposer, KillNewcomer, SlowDisk,
+        HangDisk, Retire, Retire, RestartOneByOne, RestartAll,
+    ];
 
     public void Begin()
     {
@@ -270,8 +275,10 @@ internal sealed class FaultScript(RegisterWorld world)
         return victims.All(victim => victim.IsDurable) || world.Precious.All(seats => seats.Count(IsGone) <= (seats.Length - 1) / 2);
 
         bool IsOpen() => world.Chosen.Latest is { } latest
-            && latest.Acceptors.Count(seat => world.Find(seat) is { IsUp: true } node && node.Acceptor.Self == seat && node.Acceptor.Register.Epoch > 0) >= latest.Majority;
+            && latest.Acceptors.Count(seat => world.Find(seat) is { IsUp: true } node && node.Acceptor.Self == seat && node.Acceptor.Register.Epoch > 0)
+                >= latest.Majority;
 
-        bool IsGone(AcceptorId seat) => world.Find(seat) is not { } node || (!node.IsDurable && (!node.IsUp || victims.Contains(node))) || node.Acceptor.Self != seat;
+        bool IsGone(AcceptorId seat) =>
+            world.Find(seat) is not { } node || (!node.IsDurable && (!node.IsUp || victims.Contains(node))) || node.Acceptor.Self != seat;
     }
 }

@@ -52,7 +52,9 @@ internal sealed class Losses(RegisterWorld world)
         }
 
         Require(Bound, () => world.Chosen.HistoryId.Parent == parent.Incarnation, "no successor is founded");
-        Require(Bound, () => world.Nodes.TrueForAll(node => !node.IsUp || node.Engine.HistoryId == world.Chosen.HistoryId), "not all follow"); // a returning voter could otherwise complete the old majority
+
+        // A returning voter could otherwise complete the old majority.
+        Require(Bound, () => world.Nodes.TrueForAll(node => !node.IsUp || node.Engine.HistoryId == world.Chosen.HistoryId), "not all follow");
         victims.FindAll(victim => !victim.IsUp).ForEach(Return);
         world.Counts.Count(world.Setup.Disaster == Disaster.StoresLost ? Happening.Succession : Happening.Recovery);
         world.IsResting = false;
@@ -125,7 +127,8 @@ internal sealed class Losses(RegisterWorld world)
     {
         if (!world.Run(time, condition))
         {
-            var nodes = world.Nodes.Select(node => $"{node.Index} up {node.IsUp} of {node.Engine.HistoryId}: {node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now)}");
+            var nodes = world.Nodes.Select(
+                node => $"{node.Index} up {node.IsUp} of {node.Engine.HistoryId}: {node.Engine.Diagnosis.DescribeUnavailability(node.Clock.Now)}");
             throw new ViolationException(Rule, $"{otherwise}: {string.Join("; ", nodes)}");
         }
     }

@@ -9,7 +9,9 @@ namespace Gossip.Simulation.Registers;
 internal sealed class RegisterClock(RegisterWorld world, int node)
 {
     private static readonly DateTimeOffset Epoch = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private readonly SeededRandom _random = new(SeededRandom.Mix(world.Setup.Seed) + (ulong)node); // a separate source, so that clocks do not change other random numbers
+
+    // A separate source, so that clocks do not change other random numbers.
+    private readonly SeededRandom _random = new(SeededRandom.Mix(world.Setup.Seed) + (ulong)node);
     private readonly double _rate = 1 + (world.Setup.Drift * ((node % 3) - 1));
     private long _born;
     private bool _isSet;

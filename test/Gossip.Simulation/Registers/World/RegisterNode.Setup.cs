@@ -21,7 +21,12 @@ internal sealed partial class RegisterNode
         RecoveryDelay = TimeSpan.FromSeconds(8),
     };
 
-    private static readonly TransferTiming Transfers = new() { ChunkBytes = 2000, ResendInterval = TimeSpan.FromMilliseconds(50), Retention = TimeSpan.FromSeconds(4) };
+    private static readonly TransferTiming Transfers = new()
+    {
+        ChunkBytes = 2000,
+        ResendInterval = TimeSpan.FromMilliseconds(50),
+        Retention = TimeSpan.FromSeconds(4),
+    };
 
     private AgreementSetup Setup(bool isFirst)
     {

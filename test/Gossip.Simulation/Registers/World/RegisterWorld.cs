@@ -74,7 +74,8 @@ internal sealed class RegisterWorld
     public long Events { get; private set; }
 
     /// <summary>The configurations that must keep a majority: the latest one, the previous one, and the possible next ones.</summary>
-    public IEnumerable<ImmutableArray<AcceptorId>> Precious => Chosen.Configurations.TakeLast(2).Select(configuration => configuration.Acceptors).Concat(_targets);
+    public IEnumerable<ImmutableArray<AcceptorId>> Precious =>
+        Chosen.Configurations.TakeLast(2).Select(configuration => configuration.Acceptors).Concat(_targets);
 
     public Guid DrawGuid()
     {

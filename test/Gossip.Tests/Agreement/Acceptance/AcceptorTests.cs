@@ -81,7 +81,12 @@ public sealed class AcceptorTests
     public void Acceptor_without_an_install_answers_Absent_even_after_staging()
     {
         var newcomer = _cluster[3];
-        foreach (var request in new AcceptorRequest[] { new Prepare(At(1, 1), Opening.Position), Accept(At(1, 1), Opening, "x"), new Query(Opening.Position, WantsDelta: true) })
+        foreach (var request in new AcceptorRequest[]
+        {
+            new Prepare(At(1, 1), Opening.Position),
+            Accept(At(1, 1), Opening, "x"),
+            new Query(Opening.Position, WantsDelta: true),
+        })
         {
             Assert.Null(newcomer.Handle(request with { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var reply));
             Assert.False(Assert.IsType<Absent>(reply).IsOtherReplica);
@@ -121,7 +126,14 @@ public sealed class AcceptorTests
     [Fact]
     public void Install_of_an_unrelated_register_is_refused()
     {
-        var foreign = new RegisterValue { HistoryId = new HistoryId(Guid.AllBitsSet, Guid.Empty, 0), Configuration = Configuration.Of(9, _cluster.Ids), Position = Opening.Position, Sessions = Sessions.None, State = Notes.None };
+        var foreign = new RegisterValue
+        {
+            HistoryId = new HistoryId(Guid.AllBitsSet, Guid.Empty, 0),
+            Configuration = Configuration.Of(9, _cluster.Ids),
+            Position = Opening.Position,
+            Sessions = Sessions.None,
+            State = Notes.None,
+        };
 
         Assert.IsType<Absent>(Ask(new Install(Ballot.None, foreign), foreign.GetRegisterId(default)));
         Assert.Equal(Opening.Position, Acceptor.Value!.Position);
@@ -142,7 +154,9 @@ public sealed class AcceptorTests
         again.Apply(new InstallRecord(Ballot.None, Opening));
         _log.ForEach(record => again.Apply(record is AcceptRecord accept ? accept with { Value = null } : record));
 
-        Assert.Equal((Acceptor.Value!.Position, Acceptor.AcceptedBallot, Acceptor.PromisedBallot, Acceptor.Register), (again.Value!.Position, again.AcceptedBallot, again.PromisedBallot, again.Register));
+        Assert.Equal(
+            (Acceptor.Value!.Position, Acceptor.AcceptedBallot, Acceptor.PromisedBallot, Acceptor.Register),
+            (again.Value!.Position, again.AcceptedBallot, again.PromisedBallot, again.Register));
         Assert.Equal(AgreementCluster.Text(Acceptor.Value), AgreementCluster.Text(again.Value));
     }
 
@@ -162,13 +176,20 @@ public sealed class AcceptorTests
     internal static Ballot At(ulong round, int node) => new(round, AgreementCluster.Life(node));
 
     internal static RegisterValue After(RegisterValue value, string text) =>
-        value.Apply(new Batch { Changes = [new Change(new ChangeId(AgreementCluster.Life(77), (ulong)value.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))] })!;
+        value.Apply(new Batch
+        {
+            Changes = [new Change(new ChangeId(AgreementCluster.Life(77), (ulong)value.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))],
+        })!;
 
-    internal static RegisterValue Sealed(RegisterValue value, params int[] seats) => value.Apply(new Batch { Seal = [.. seats.Select(seat => AgreementCluster.Id(seat + 1))] })!;
+    internal static RegisterValue Sealed(RegisterValue value, params int[] seats) =>
+        value.Apply(new Batch { Seal = [.. seats.Select(seat => AgreementCluster.Id(seat + 1))] })!;
 
     private static Accept Accept(Ballot ballot, RegisterValue held, string text)
     {
-        var batch = new Batch { Changes = [new Change(new ChangeId(AgreementCluster.Life(77), (ulong)held.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))] };
+        var batch = new Batch
+        {
+            Changes = [new Change(new ChangeId(AgreementCluster.Life(77), (ulong)held.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))],
+        };
         return new Accept(ballot, ballot with { Round = ballot.Round + 1 }, new ValueDelta(held.Position, [batch], null, held.Apply(batch)!.Position));
     }
 

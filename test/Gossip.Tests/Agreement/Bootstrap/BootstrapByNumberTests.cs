@@ -17,7 +17,10 @@ public sealed class BootstrapByNumberTests
         var founding = Of(Founder(0, Expected(4, 5)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2)));
-        Assert.Contains("3 of 5 initial nodes are present, and 4 are needed. Start the missing nodes: 2 of at most 5 nodes", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains(
+            "3 of 5 initial nodes are present, and 4 are needed. Start the missing nodes: 2 of at most 5 nodes",
+            founding.WaitReason,
+            StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
         _now += Timing.MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
@@ -32,7 +35,9 @@ public sealed class BootstrapByNumberTests
         Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5))]));
         Assert.Contains("127.0.0.1:7001 expects 3 of 5 nodes, but this node expects 2 of 3", founding.WaitReason, StringComparison.Ordinal);
         _now += Timing.MissingNodesTimeout;
-        Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5)), Peer(2, Expected(2, 3))])); // two majorities of different numbers need not have a node in common
+
+        // Two majorities of different numbers need not have a node in common.
+        Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5)), Peer(2, Expected(2, 3))]));
     }
 
     [Fact]

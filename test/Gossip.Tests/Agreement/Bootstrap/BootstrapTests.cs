@@ -17,7 +17,10 @@ public sealed class BootstrapTests
         var founding = Of(Founder(0, Listed(3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(founding));
-        Assert.Contains("1 of 3 initial nodes are present, and 2 are needed. Start the missing nodes: 127.0.0.1:7001, 127.0.0.1:7002", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains(
+            "1 of 3 initial nodes are present, and 2 are needed. Start the missing nodes: 127.0.0.1:7001, 127.0.0.1:7002",
+            founding.WaitReason,
+            StringComparison.Ordinal);
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, Peer(1, Listed(3))));
         _now += Timing.MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, Look(founding, isBound: false, Peer(1, Listed(3))));

@@ -20,7 +20,10 @@ public sealed class InferredBootstrapListTests
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2)));
         _now += 10 * Timing.MissingNodesTimeout; // a majority is never enough: the third node may have another list
         Assert.Equal(BootstrapStep.Wait, Look(founding, Peer(1, 0, 2)));
-        Assert.Contains("the first table needs all nodes listed in Seeds, and 127.0.0.1:7002 cannot be reached yet", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Contains(
+            "the first table needs all nodes listed in Seeds, and 127.0.0.1:7002 cannot be reached yet",
+            founding.WaitReason,
+            StringComparison.Ordinal);
         Assert.Equal(-1, founding.OwnIndex);
 
         Assert.Equal(BootstrapStep.Bind, Look(founding, Peer(1, 0, 2), Peer(2, 0, 1)));
@@ -50,7 +53,10 @@ public sealed class InferredBootstrapListTests
     {
         var added = Of(3, 0, 1, 2);
         Assert.Equal(BootstrapStep.Wait, Look(added, Peer(0, 1, 2), Peer(1, 0, 2), Peer(2, 0, 1)));
-        Assert.Contains("the initial nodes 127.0.0.1:7000, 127.0.0.1:7001, 127.0.0.1:7002 have not created the table yet", added.WaitReason, StringComparison.Ordinal);
+        Assert.Contains(
+            "the initial nodes 127.0.0.1:7000, 127.0.0.1:7001, 127.0.0.1:7002 have not created the table yet",
+            added.WaitReason,
+            StringComparison.Ordinal);
 
         var founding = new BootstrapVote(Founder(0, Listed(3)));
         Assert.Equal(BootstrapStep.Bind, Look(founding, BootstrapSetup.Peer(1, Listed(3)), BootstrapSetup.Peer(2, Listed(3)), Peer(3, 0, 1, 2)));

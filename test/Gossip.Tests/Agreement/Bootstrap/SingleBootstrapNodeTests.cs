@@ -46,7 +46,9 @@ public sealed class SingleBootstrapNodeTests
     {
         var engine = Start(isDurable: false, Seed, Name);
         Pass(engine, Wait / 2);
-        engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds, HistoryId = Theirs, Configuration = Configuration.Of(3, [AgreementCluster.Id(2)]) })]);
+        engine.OnPeers(
+            _now,
+            [Peer(new AgreementNotice { ReplicaId = Seeds, HistoryId = Theirs, Configuration = Configuration.Of(3, [AgreementCluster.Id(2)]) })]);
         Pass(engine, 2 * Wait);
         Assert.Equal((Theirs, 3), (engine.HistoryId, engine.Configuration?.Epoch));
     }

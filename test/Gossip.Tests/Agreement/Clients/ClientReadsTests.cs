@@ -249,7 +249,9 @@ public sealed class ClientReadsTests
         Assert.Equal(Instant.Zero, _now);
     }
 
-    /// <summary>Found with seed 5068: the proposer that opened the epoch died early, and all users only read, so no node opened it for the other voters.</summary>
+    /// <summary>
+    /// Found with seed 5068: the proposer that opened the epoch died early, and all users only read, so no node opened it for the other voters.
+    /// </summary>
     [Fact]
     public void Read_asks_a_proposer_if_most_acceptors_lack_the_epoch()
     {
@@ -315,7 +317,8 @@ public sealed class ClientReadsTests
         Assert.Equal(0, desk.WaitingCount);
     }
 
-    private static string Name(ClientResult result) => $"{result.Ticket}={(result.Status == ClientStatus.Done ? AgreementCluster.Text(result.Value) : result.Status)}";
+    private static string Name(ClientResult result) =>
+        $"{result.Ticket}={(result.Status == ClientStatus.Done ? AgreementCluster.Text(result.Value) : result.Status)}";
 
     private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, AgreementCluster.Change(10, ++_written, text)).Verdict);
 

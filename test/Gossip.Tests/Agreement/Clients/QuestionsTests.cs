@@ -166,7 +166,11 @@ public sealed class QuestionsTests
         foreach (var query in queries)
         {
             var findings = query.Questions?.Answer(Instant.Zero, new Echo(), _cluster[_cluster.Ids.IndexOf(query.To)].Value!);
-            _client.OnReply(Instant.Zero, findings is null ? Reply(query) : Reply(query) with { Delta = null, Findings = findings with { Answers = [.. findings.Answers.Take(answers)] } });
+            _client.OnReply(
+                Instant.Zero,
+                findings is null
+                    ? Reply(query)
+                    : Reply(query) with { Delta = null, Findings = findings with { Answers = [.. findings.Answers.Take(answers)] } });
             _client.TrimKnown(isStandby: false);
         }
     }

@@ -17,7 +17,10 @@ public sealed class ReadBackoffTests
     public ReadBackoffTests()
     {
         _client = new RegisterClient(AgreementCluster.Life(9), new ClientTiming(), new SeededRandom(5), _outbox);
-        _client.Follow(_now, new RegisterId(AgreementCluster.Incarnation, 1), Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => AgreementCluster.Id(seat))));
+        _client.Follow(
+            _now,
+            new RegisterId(AgreementCluster.Incarnation, 1),
+            Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => AgreementCluster.Id(seat))));
         _client.Read(_now, new Ticket(1), Instant.Zero + TimeSpan.FromSeconds(30));
     }
 

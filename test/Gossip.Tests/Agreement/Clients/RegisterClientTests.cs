@@ -451,7 +451,10 @@ public sealed class RegisterClientTests
     }
 
     private void Follow(long epoch = 1, params int[] seats) =>
-        _client.Follow(_now, new RegisterId(AgreementCluster.Incarnation, epoch), Configuration.Of(epoch, (seats.Length == 0 ? [1, 2, 3] : seats).Select(seat => AgreementCluster.Id(seat))));
+        _client.Follow(
+            _now,
+            new RegisterId(AgreementCluster.Incarnation, epoch),
+            Configuration.Of(epoch, (seats.Length == 0 ? [1, 2, 3] : seats).Select(seat => AgreementCluster.Id(seat))));
 
     private (NodeId To, Proposal Proposal) Change(long ticket)
     {

@@ -17,7 +17,10 @@ public sealed class TakeoversTests : IClientNetwork
     public TakeoversTests()
     {
         _client = new RegisterClient(AgreementCluster.Life(9), new ClientTiming(), new SeededRandom(5), _outbox, network: this);
-        _client.Follow(_now, new RegisterId(AgreementCluster.Incarnation, 1), Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => AgreementCluster.Id(seat))));
+        _client.Follow(
+            _now,
+            new RegisterId(AgreementCluster.Incarnation, 1),
+            Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => AgreementCluster.Id(seat))));
         _client.Change(_now, new Ticket(1), new byte[1], Instant.Zero + TimeSpan.FromSeconds(30));
         _client.Change(_now, new Ticket(2), new byte[1], Instant.Zero + TimeSpan.FromSeconds(30));
     }
@@ -122,7 +125,10 @@ public sealed class TakeoversTests : IClientNetwork
         _outbox.Requests.Clear();
         foreach (var poll in polls)
         {
-            _client.OnHeartbeatReply(_now, poll.To.Node, new HeartbeatReply(HasOvertaken: false, TimeSpan.Zero, 0, 0) { Tag = poll.Tag, PromisedRound = _round });
+            _client.OnHeartbeatReply(
+                _now,
+                poll.To.Node,
+                new HeartbeatReply(HasOvertaken: false, TimeSpan.Zero, 0, 0) { Tag = poll.Tag, PromisedRound = _round });
         }
     }
 }

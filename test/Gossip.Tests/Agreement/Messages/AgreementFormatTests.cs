@@ -71,7 +71,9 @@ public sealed class AgreementFormatTests
         var bytes = ProposalFormat.Encode(new Proposal(change, TimeSpan.FromSeconds(3), insist, Value.Position, AgreementCluster.Incarnation));
 
         Assert.True(ProposalFormat.TryRead(bytes, out Proposal read));
-        Assert.Equal((change.Id, 2UL, TimeSpan.FromSeconds(3), insist, Value.Position, AgreementCluster.Incarnation), (read.Change.Id, read.Change.FirstOutstanding, read.Remaining, read.TakeOver, read.Known, read.Register));
+        Assert.Equal(
+            (change.Id, 2UL, TimeSpan.FromSeconds(3), insist, Value.Position, AgreementCluster.Incarnation),
+            (read.Change.Id, read.Change.FirstOutstanding, read.Remaining, read.TakeOver, read.Known, read.Register));
         Assert.Equal(bytes, ProposalFormat.Encode(read));
         Fuzz(bytes, damaged => ProposalFormat.TryRead(damaged, out Proposal _));
     }
@@ -90,7 +92,9 @@ public sealed class AgreementFormatTests
         {
             var bytes = ProposalFormat.Encode(answer);
             Assert.True(Proposals.TryRead(bytes, out ProposalAnswer read));
-            Assert.Equal((id, answer.Verdict, answer.Leader, answer.Delta?.After, answer.Ballot), (read.Id, read.Verdict, read.Leader, read.Delta?.After, read.Ballot));
+            Assert.Equal(
+                (id, answer.Verdict, answer.Leader, answer.Delta?.After, answer.Ballot),
+                (read.Id, read.Verdict, read.Leader, read.Delta?.After, read.Ballot));
             Assert.Equal(bytes, ProposalFormat.Encode(read));
             Fuzz(bytes, damaged => Proposals.TryRead(damaged, out ProposalAnswer _));
         }
@@ -143,8 +147,12 @@ public sealed class AgreementFormatTests
 
         var checkpoint = (CheckpointRecord)AllRecords()[^1];
         Assert.True(format.TryRead(RecordFormat.Encode(checkpoint), out var again));
-        Assert.Equal((checkpoint.PreviousBallot, checkpoint.PreviousValue!.Position), (((CheckpointRecord)again).PreviousBallot, ((CheckpointRecord)again).PreviousValue!.Position));
-        Assert.Equal((checkpoint.FollowedRegister!.HistoryId, checkpoint.FollowedRegister.Configuration), (((CheckpointRecord)again).FollowedRegister!.HistoryId, ((CheckpointRecord)again).FollowedRegister!.Configuration));
+        Assert.Equal(
+            (checkpoint.PreviousBallot, checkpoint.PreviousValue!.Position),
+            (((CheckpointRecord)again).PreviousBallot, ((CheckpointRecord)again).PreviousValue!.Position));
+        Assert.Equal(
+            (checkpoint.FollowedRegister!.HistoryId, checkpoint.FollowedRegister.Configuration),
+            (((CheckpointRecord)again).FollowedRegister!.HistoryId, ((CheckpointRecord)again).FollowedRegister!.Configuration));
     }
 
     internal static List<AcceptorRecord> AllRecords()
@@ -152,7 +160,9 @@ public sealed class AgreementFormatTests
         var ballot = new Ballot(3, AgreementCluster.Life(2, 9));
         var seats = Configuration.Of(0, [AgreementCluster.Id(4), AgreementCluster.Id(5)]);
         var empty = RegisterValue.CreateInitial(seats, TableState.Empty);
-        var leave = new LeaveRecord(new HistoryId(new Guid(11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1), AgreementCluster.Incarnation, 1), Configuration.Of(4, [AgreementCluster.Id(6)]));
+        var leave = new LeaveRecord(
+            new HistoryId(new Guid(11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1), AgreementCluster.Incarnation, 1),
+            Configuration.Of(4, [AgreementCluster.Id(6)]));
         return
         [
             new PromiseRecord(ballot),

@@ -55,5 +55,11 @@ public sealed class AcceptorResponsesTests
         AgreementCluster.Id(node).Node,
         NodeEndpoint.From(IPAddress.Loopback, (ushort)node),
         PeerPresence.Present,
-        new AgreementNotice { ReplicaId = AgreementCluster.Id(node).ReplicaId, OffersVote = true, HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0), Configuration = configuration });
+        new AgreementNotice
+        {
+            ReplicaId = AgreementCluster.Id(node).ReplicaId,
+            OffersVote = true,
+            HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0),
+            Configuration = configuration,
+        });
 }

@@ -231,7 +231,15 @@ public sealed class ProposerTests
         Submit(proposer, 1, "a");
         for (ulong tag = 0; tag < 8; tag++)
         {
-            foreach (var reply in new AcceptorReply[] { new Installed(proposer.Register), new NeedsBase(Ballot.None, Position.None), new Accepted(Ballot.None), new Staged(Position.None), new Absent(AgreementCluster.Id(9), default, null), new Moved(proposer.Register with { Epoch = 9 }, elsewhere) })
+            foreach (var reply in new AcceptorReply[]
+            {
+                new Installed(proposer.Register),
+                new NeedsBase(Ballot.None, Position.None),
+                new Accepted(Ballot.None),
+                new Staged(Position.None),
+                new Absent(AgreementCluster.Id(9), default, null),
+                new Moved(proposer.Register with { Epoch = 9 }, elsewhere),
+            })
             {
                 proposer.OnReply(_cluster.Now, reply with { From = AgreementCluster.Id(9), Tag = tag });
             }

@@ -14,7 +14,8 @@ public sealed class TakeoverCostTests
         List<ValueDelta> promised = [];
         var cluster = new AgreementEngines
         {
-            Intercept = member => promised.AddRange(member.Outbox.Replies.Select(static sent => sent.Reply).OfType<Promise>().Select(static promise => promise.Delta)),
+            Intercept = member =>
+                promised.AddRange(member.Outbox.Replies.Select(static sent => sent.Reply).OfType<Promise>().Select(static promise => promise.Delta)),
         };
         Array.ForEach([0, 1, 2], node => cluster.Start(node, Listed(3), isDurable: true));
         cluster.Run(10);

@@ -66,7 +66,8 @@ public sealed class HistoryTests
     [Fact]
     public void Answer_larger_than_a_frame_is_not_given_to_the_transport()
     {
-        var links = new Gossip.Registers.AgreementLinks(new StubContext(), AgreementCluster.Life(1), Gossip.Tables.TableFormat.Instance, Gossip.Tables.NodeTable.Role);
+        var links = new Gossip.Registers.AgreementLinks(
+            new StubContext(), AgreementCluster.Life(1), Gossip.Tables.TableFormat.Instance, Gossip.Tables.NodeTable.Role);
         var large = new ProposalAnswer(new ChangeId(AgreementCluster.Life(2), 1), Verdict.Decided, new byte[Gossip.Messaging.MessageLimits.MaxFrameSize]);
         Assert.False(links.Send(large));
     }

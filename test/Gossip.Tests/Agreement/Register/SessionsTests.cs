@@ -100,5 +100,6 @@ public sealed class SessionsTests
             TableFormat.Encode(new InsertRow(new TableVersion(number++, stamp++), $"{node}.{sequence}", new byte[1], IsTerminal: false, Floor: 0)));
     }
 
-    private static Change LargeChange(ulong sequence, ulong first = 1, int client = 1) => AgreementCluster.Change(client, sequence, $"{client}.{sequence}".PadRight(Large), first);
+    private static Change LargeChange(ulong sequence, ulong first = 1, int client = 1) =>
+        AgreementCluster.Change(client, sequence, $"{client}.{sequence}".PadRight(Large), first);
 }

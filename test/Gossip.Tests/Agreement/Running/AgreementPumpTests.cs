@@ -49,7 +49,10 @@ public sealed class AgreementPumpTests
     {
         var errors = 0;
         var outbox = new AgreementOutbox();
-        var pump = new AgreementPump(Engine(outbox), outbox, _ => throw new InvalidOperationException("broken"), TimeProvider.System) { Failed = _ => Interlocked.Increment(ref errors) };
+        var pump = new AgreementPump(Engine(outbox), outbox, _ => throw new InvalidOperationException("broken"), TimeProvider.System)
+        {
+            Failed = _ => Interlocked.Increment(ref errors),
+        };
         pump.Start();
         await pump.Ended.InTime();
         Assert.Equal(2, errors);

@@ -10,8 +10,9 @@ public sealed partial class DataLossTests
     public void Every_message_that_advises_giving_up_a_directory_says_what_is_lost()
     {
         var statements = Directory.EnumerateFiles(Path.Combine(RepositoryFile.Folder, "src"), "*.cs", SearchOption.AllDirectories)
-            .SelectMany(static file => string.Concat(File.ReadLines(file).Select(static line => line.Trim()).Where(static line => !line.StartsWith("//", StringComparison.Ordinal))
-                .Select(static line => line.EndsWith(';') ? line + '\n' : line)).Split('\n'))
+            .SelectMany(static file =>
+                string.Concat(File.ReadLines(file).Select(static line => line.Trim()).Where(static line => !line.StartsWith("//", StringComparison.Ordinal))
+                    .Select(static line => line.EndsWith(';') ? line + '\n' : line)).Split('\n'))
             .Where(static statement => Advice().IsMatch(statement))
             .ToList();
 
@@ -19,6 +20,7 @@ public sealed partial class DataLossTests
         Assert.All(statements, static statement => Assert.Contains("DataLoss.OfDirectory", statement, StringComparison.Ordinal));
     }
 
-    [GeneratedRegex(@"\b(remove|delete|move) (its|their|the|this)( node's)?( data)? director|an empty directory|directory[^""]*an empty one", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"\b(remove|delete|move) (its|their|the|this)( node's)?( data)? director|an empty directory|directory[^""]*an empty one", RegexOptions.IgnoreCase)]
     private static partial Regex Advice();
 }

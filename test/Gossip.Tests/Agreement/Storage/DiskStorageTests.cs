@@ -171,7 +171,9 @@ public sealed partial class DiskStorageTests : IDisposable
     internal void In_a_child_without_file_locks_no_store_opens() =>
         Assert.Equal(TableStoreFailure.NotLockable, Assert.Throws<TableStoreException>(() => Open()).Failure);
 
-    /// <summary>After a flush that failed the system may show what the disk never got. So whatever is read at a start is written anew before anything is built on it.</summary>
+    /// <summary>
+    /// After a flush that failed the system may show what the disk never got. So whatever is read at a start is written anew before anything is built on it.
+    /// </summary>
     [Fact]
     public async Task Start_copies_the_log_to_a_new_file()
     {
@@ -382,7 +384,10 @@ public sealed partial class DiskStorageTests : IDisposable
         var store = Open();
         var acceptor = Restore(store);
         var founders = Configuration.Of(0, [new AcceptorId(Node, ReplicaId)]);
-        await store.AppendAsync([acceptor.Bind(ReplicaId, founders.Acceptors[0], RegisterValue.CreateInitial(founders, TableState.Empty))!], acceptor.CreateCheckpoint, TestContext.Current.CancellationToken);
+        await store.AppendAsync(
+            [acceptor.Bind(ReplicaId, founders.Acceptors[0], RegisterValue.CreateInitial(founders, TableState.Empty))!],
+            acceptor.CreateCheckpoint,
+            TestContext.Current.CancellationToken);
         await store.DisposeAsync();
         await AppendAsync(acceptor, promises);
         return acceptor;

@@ -20,12 +20,13 @@ internal static class FailingFsync
     private const uint Allow = 0x7FFF0000;
     private const uint Fail = 0x00050000;
 
-    private static (int Fsync, int Fdatasync, int Prctl, int Seccomp)? Calls => !OperatingSystem.IsLinux() ? null : RuntimeInformation.ProcessArchitecture switch
-    {
-        System.Runtime.InteropServices.Architecture.X64 => (74, 75, 157, 317),
-        System.Runtime.InteropServices.Architecture.Arm64 => (82, 83, 167, 277),
-        _ => null,
-    };
+    private static (int Fsync, int Fdatasync, int Prctl, int Seccomp)? Calls =>
+        !OperatingSystem.IsLinux() ? null : RuntimeInformation.ProcessArchitecture switch
+        {
+            System.Runtime.InteropServices.Architecture.X64 => (74, 75, 157, 317),
+            System.Runtime.InteropServices.Architecture.Arm64 => (82, 83, 167, 277),
+            _ => null,
+        };
 
     /// <summary>Runs an action on a new thread, whose flushes fail. The action must not start other threads, because they would inherit the filter.</summary>
     /// <returns>The exception of the action, or null.</returns>

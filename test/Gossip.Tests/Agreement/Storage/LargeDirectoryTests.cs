@@ -30,7 +30,9 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
         Assert.InRange(writes, size / 750, size / 500); // a record takes less than 250 bytes besides its value
         Assert.Equal((isLarge, isLarge ? 2 : 1), (_voter.IsCheckpointPending, _voter.Version));
         _voter.RunCheckpoint();
-        Assert.Equal(isLarge ? ["checkpoint", "checkpoint-2", "flushed", "identity", "lock", "log-2"] : ["checkpoint", "flushed", "identity", "lock", "log-2"], _voter.Files());
+        Assert.Equal(
+            isLarge ? ["checkpoint", "checkpoint-2", "flushed", "identity", "lock", "log-2"] : ["checkpoint", "flushed", "identity", "lock", "log-2"],
+            _voter.Files());
         await AssertReopensAsync();
     }
 
@@ -92,7 +94,8 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        await Awaiting.UntilAsync(() => writing.IsCompleted || (Volatile.Read(ref writes) >= limit / 500 && writer!.ThreadState.HasFlag(ThreadState.WaitSleepJoin)));
+        await Awaiting.UntilAsync(
+            () => writing.IsCompleted || (Volatile.Read(ref writes) >= limit / 500 && writer!.ThreadState.HasFlag(ThreadState.WaitSleepJoin)));
         Assert.False(writing.IsCompleted, writing.Exception?.ToString());
 
         _voter.RunCheckpoint();

@@ -37,7 +37,9 @@ public sealed class SharingViolationTests
     public async Task Other_errors_and_other_systems_fail_at_once()
     {
         var full = new TableStoreException(TableStoreFailure.Unwritable, "full", new IOException("", unchecked((int)0x80070070)));
-        await Assert.ThrowsAsync<TableStoreException>(() => SharingViolation.RetryAsync<int>(() => throw Looked, new TestClock(), Token, isWindows: false).InTime());
-        await Assert.ThrowsAsync<TableStoreException>(() => SharingViolation.RetryAsync<int>(() => throw full, new TestClock(), Token, isWindows: true).InTime());
+        await Assert.ThrowsAsync<TableStoreException>(
+            () => SharingViolation.RetryAsync<int>(() => throw Looked, new TestClock(), Token, isWindows: false).InTime());
+        await Assert.ThrowsAsync<TableStoreException>(
+            () => SharingViolation.RetryAsync<int>(() => throw full, new TestClock(), Token, isWindows: true).InTime());
     }
 }

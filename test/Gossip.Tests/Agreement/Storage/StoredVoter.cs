@@ -49,7 +49,8 @@ internal sealed class StoredVoter : IAsyncDisposable
     public CoordinationState State => (CoordinationState)Acceptor.Value!.State;
 
     public static string Describe(CheckpointRecord record) =>
-        $"{record with { Value = null, PreviousValue = null, FollowedRegister = null }} {record.FollowedRegister?.HistoryId} {Describe(record.Value)} {Describe(record.PreviousValue)}";
+        $"{record with { Value = null, PreviousValue = null, FollowedRegister = null }} {record.FollowedRegister?.HistoryId} {Describe(record.Value)} "
+        + $"{Describe(record.PreviousValue)}";
 
     public static CoordinationState With(CoordinationState state, string prefix, int count, int size = 200) => Enumerable.Range(0, count)
         .Aggregate(state, (before, i) => (CoordinationState)((IRegisterState)before).Apply(Set($"{prefix}{i}", size, (byte)i), out _));
@@ -90,7 +91,9 @@ internal sealed class StoredVoter : IAsyncDisposable
         await CloseAsync();
         await RetryAsync(() =>
         {
-            _storage = DiskStorage.Open(Path, Self.Node, Self.ReplicaId, Values, minLogBytes, openToken: Policy == default ? null : Guid.NewGuid(), frameBytes: frameBytes, beforeStep: step => BeforeStep?.Invoke(step), policy: Policy);
+            _storage = DiskStorage.Open(
+                Path, Self.Node, Self.ReplicaId, Values, minLogBytes, openToken: Policy == default ? null : Guid.NewGuid(),
+                frameBytes: frameBytes, beforeStep: step => BeforeStep?.Invoke(step), policy: Policy);
             return default;
         });
         Storage.RunInBackground = usesWorkers ? Storage.RunInBackground : action => (_background, Checkpoints) = (action, Checkpoints + 1);
@@ -116,7 +119,8 @@ internal sealed class StoredVoter : IAsyncDisposable
         Acknowledged = Acceptor.CreateCheckpoint();
     }
 
-    public Task InstallAsync(IRegisterState state) => AppendAsync(new InstallRecord(default, ValueOf(state, (int)(Acceptor.Value?.Configuration.Epoch ?? 0) + 1)));
+    public Task InstallAsync(IRegisterState state) =>
+        AppendAsync(new InstallRecord(default, ValueOf(state, (int)(Acceptor.Value?.Configuration.Epoch ?? 0) + 1)));
 
     /// <summary>Accepts a whole value, as a voter does that lags.</summary>
     public Task AcceptAsync(IRegisterState state) => AppendAsync(Accept(ValueDelta.Of(Acceptor.Value!.WithState(state))));

@@ -49,9 +49,11 @@ public sealed class QuorumLossTests
         Assert.Equal(4, AgreementNotice.Read(engine.Engine.Notice.Encode())!.LostStorageEpoch);
     }
 
-    private static QuorumLoss Of(params AgreementPeer[] peers) => QuorumLoss.Assess(Seats, LonelyEngine.HistoryId.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
+    private static QuorumLoss Of(params AgreementPeer[] peers) =>
+        QuorumLoss.Assess(Seats, LonelyEngine.HistoryId.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
 
-    private static AgreementPeer[] Says(AgreementPeer[] peers, long epoch) => [.. peers.Select(peer => peer with { Notice = peer.Notice! with { LostStorageEpoch = epoch } })];
+    private static AgreementPeer[] Says(AgreementPeer[] peers, long epoch) =>
+        [.. peers.Select(peer => peer with { Notice = peer.Notice! with { LostStorageEpoch = epoch } })];
 
     private static AgreementPeer Left(int node) => LonelyEngine.Here(node) with { Presence = PeerPresence.Left };
 }

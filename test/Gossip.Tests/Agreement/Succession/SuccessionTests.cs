@@ -174,7 +174,9 @@ public sealed class SuccessionTests
 
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3, 4, 5).Incarnation);
         Assert.DoesNotContain(_cluster.Members.Keys, node => _cluster.Saw(node, AgreementEventKind.RivalSuccessor));
-        Assert.All(_cluster.Members.Values, member => Assert.True(member.Engine.Acceptor.Register is var register && (register.Epoch == 0 || register.Id == parent.Incarnation)));
+        Assert.All(
+            _cluster.Members.Values,
+            member => Assert.True(member.Engine.Acceptor.Register is var register && (register.Epoch == 0 || register.Id == parent.Incarnation)));
         Assert.False(_cluster[0].Engine.Notice.OffersVote);
         Assert.True(_cluster.Insert(0, "c"));
         Assert.Equal("a b c", _cluster.Keys(4));
@@ -278,9 +280,12 @@ public sealed class SuccessionTests
             sessions = AgreementFormatTests.SessionsWith(AgreementCluster.Change(client, 1, ""), new byte[MostOfAll - 100], sessions);
         }
 
-        sessions = AgreementFormatTests.SessionsWith(AgreementCluster.Change(99, 1, ""), new byte[Sessions.MaxBytes - sessions.Bytes - 100], sessions); // there is no room for one more
+        // There is no room for one more.
+        sessions = AgreementFormatTests.SessionsWith(AgreementCluster.Change(99, 1, ""), new byte[Sessions.MaxBytes - sessions.Bytes - 100], sessions);
         evaluation.Inherit(sessions);
-        Assert.Equal(ChangeOutcome.Applied, evaluation.Run(new SuccessorContent(sessions, TableState.Empty.CreateSuccessorChange(5), "").CreateChange(historyId), out _));
+        Assert.Equal(
+            ChangeOutcome.Applied,
+            evaluation.Run(new SuccessorContent(sessions, TableState.Empty.CreateSuccessorChange(5), "").CreateChange(historyId), out _));
         var (batch, value) = evaluation.Finish(historyId, [], [Acceptor(0)]);
 
         Assert.True(Batch.TryRead(batch.Encoded.Span, out var read));

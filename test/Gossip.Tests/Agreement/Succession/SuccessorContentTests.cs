@@ -57,7 +57,12 @@ public sealed class SuccessorContentTests
         Assert.Equal("a", cluster.Keys(3));
 
         var reader = cluster[3];
-        var inquiry = new RegisterCopyRequest(WantsValue: true) { Register = new RegisterId(reader.Engine.HistoryId.Incarnation, 0), To = reader.Setup.Acceptor, Tag = 1 };
+        var inquiry = new RegisterCopyRequest(WantsValue: true)
+        {
+            Register = new RegisterId(reader.Engine.HistoryId.Incarnation, 0),
+            To = reader.Setup.Acceptor,
+            Tag = 1,
+        };
         reader.Engine.OnRequest(cluster.Now, cluster[0].Setup.Self, inquiry);
         var testimony = reader.Outbox.Replies.Select(reply => reply.Reply).OfType<RegisterCopy>().Single();
         Assert.False(testimony.Accepted.IsNone);
@@ -83,7 +88,8 @@ public sealed class SuccessorContentTests
     [Fact]
     public void Search_waits_for_a_slow_member_and_for_its_later_copy()
     {
-        var search = new RegisterCopySearch(LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), Tells(2, default, 1));
+        var search = new RegisterCopySearch(
+            LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), Tells(2, default, 1));
         var (slow, later, hours) = (LonelyEngine.Here(3), Tells(3, default, 2), 0);
 
         Assert.All([Update(), Update(), Update()], Assert.Null);
@@ -97,7 +103,11 @@ public sealed class SuccessorContentTests
     }
 
     private static RegisterCopy Tells(int node, Ballot ballot, long revision) =>
-        new(LonelyEngine.Value.GetRegisterId(default), ballot, new Position(revision, 1), 0, default, null, LonelyEngine.Value) { From = Acceptor(node), Tag = 1 };
+        new(LonelyEngine.Value.GetRegisterId(default), ballot, new Position(revision, 1), 0, default, null, LonelyEngine.Value)
+        {
+            From = Acceptor(node),
+            Tag = 1,
+        };
 
     private static RegisterCopy? Search(RegisterCopy own, RegisterCopy other)
     {

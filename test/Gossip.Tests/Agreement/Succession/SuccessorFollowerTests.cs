@@ -84,8 +84,14 @@ public sealed class SuccessorFollowerTests
         var engine = new LonelyEngine(1, hasSeat: false);
         engine.Hears(LonelyEngine.Here(0, tells: LonelyEngine.Seats));
         engine.Outbox.Clear();
-        engine.Engine.OnRequest(engine.Now, new NodeInstance(Acceptor(0).Node, 1), new Stage(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
-        engine.Engine.OnRequest(engine.Now, new NodeInstance(Acceptor(0).Node, 1), new Install(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
+        engine.Engine.OnRequest(
+            engine.Now,
+            new NodeInstance(Acceptor(0).Node, 1),
+            new Stage(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
+        engine.Engine.OnRequest(
+            engine.Now,
+            new NodeInstance(Acceptor(0).Node, 1),
+            new Install(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
         Assert.DoesNotContain(engine.Outbox.Replies, answer => answer.Reply is not null);
         Assert.Null(engine.Engine.Acceptor.Value);
     }

@@ -47,7 +47,11 @@ public sealed class SuccessorVoteTests
     {
         var founders = BootstrapList.Of(Cluster, Endpoints[..3]);
         var acceptor = new Acceptor(BootstrapSetup.Acceptor(2));
-        List<AcceptorRecord> log = [acceptor.Bind(founders.Id, founders.VoterAt(2), RegisterValue.CreateInitial(founders.Configuration, TableState.Empty))!, new PromiseRecord(Vote)];
+        List<AcceptorRecord> log =
+        [
+            acceptor.Bind(founders.Id, founders.VoterAt(2), RegisterValue.CreateInitial(founders.Configuration, TableState.Empty))!,
+            new PromiseRecord(Vote),
+        ];
         acceptor.Apply(log[^1]);
         log.Add(Bind(acceptor, Successors)!); // the bootstrap list is over, as the cluster reported
         acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
@@ -78,7 +82,9 @@ public sealed class SuccessorVoteTests
         Assert.Equal(LonelyEngine.Value, engine.Engine.Acceptor.PreviousValue);
     }
 
-    /// <summary>The seeds were corrected before the first bootstrap. The store takes its place on the new list, unless it made a promise on the old one.</summary>
+    /// <summary>
+    /// The seeds were corrected before the first bootstrap. The store takes its place on the new list, unless it made a promise on the old one.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

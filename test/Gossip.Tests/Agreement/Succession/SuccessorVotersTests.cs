@@ -71,7 +71,9 @@ public sealed class SuccessorVotersTests
     public void No_successor_is_created_if_more_nodes_are_known_than_expected()
     {
         var foundation = new BootstrapVote(Founder(0, Expected(2, 3)), LonelyEngine.HistoryId);
-        var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(2, 3))).Select(peer => peer with { Notice = peer.Notice! with { BootstrapList = foundation.List!.Id } }).ToList();
+        var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(2, 3)))
+            .Select(peer => peer with { Notice = peer.Notice! with { BootstrapList = foundation.List!.Id } })
+            .ToList();
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, here, isBound: false));
 
         var away = Peer(3, Expected(2, 3)) with { Presence = PeerPresence.Dead };
@@ -88,7 +90,8 @@ public sealed class SuccessorVotersTests
     public void Successor_voter_proposes_after_a_restart_despite_old_notices()
     {
         var engine = new LonelyEngine(2, hasSeat: false, then: acceptor =>
-            Assert.NotNull(acceptor.Bind(Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
+            Assert.NotNull(acceptor.Bind(
+                Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
         AssertProposes(engine, seats: LonelyEngine.Seats);
     }
 
@@ -96,7 +99,8 @@ public sealed class SuccessorVotersTests
     public void Successor_voter_proposes_if_a_later_epoch_is_lost_as_well()
     {
         var engine = new LonelyEngine(2, then: acceptor =>
-            Assert.NotNull(acceptor.Bind(Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
+            Assert.NotNull(acceptor.Bind(
+                Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
         AssertProposes(engine, seats: Configuration.Of(2, [Acceptor(0), Acceptor(1), Acceptor(3)]));
     }
 
@@ -136,7 +140,10 @@ public sealed class SuccessorVotersTests
         engine.Wait(80);
         foreach (var (to, request) in engine.Outbox.Requests.Where(static item => item.Request is RegisterCopyRequest).ToList())
         {
-            engine.Engine.OnReply(engine.Now, to, new RegisterCopy(default, default, Position.None, 0, default, null, null) { From = request.To, Tag = request.Tag });
+            engine.Engine.OnReply(
+                engine.Now,
+                to,
+                new RegisterCopy(default, default, Position.None, 0, default, null, null) { From = request.To, Tag = request.Tag });
         }
 
         engine.Wait(1);

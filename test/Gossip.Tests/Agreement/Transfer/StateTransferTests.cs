@@ -98,7 +98,9 @@ public sealed class StateTransferTests
         bool? keepsVote;
         for (; (keepsVote = shutdown.Update(new Instant(now), register, 1, [other], requests)) is null; now += timing.ShutdownCheckPeriod.Ticks / 2)
         {
-            shutdown.OnReply(new Instant(now), new Report(Ballot.None, Position.None, null) { From = other, Tag = requests[^1].Request.Tag, IsCatchingUp = now < caughtUpAt });
+            shutdown.OnReply(
+                new Instant(now),
+                new Report(Ballot.None, Position.None, null) { From = other, Tag = requests[^1].Request.Tag, IsCatchingUp = now < caughtUpAt });
         }
 
         Assert.True(keepsVote);
@@ -111,7 +113,8 @@ public sealed class StateTransferTests
         Configuration = Configuration.Of(1, [new AcceptorId(AgreementCluster.Life(1).Id, Guid.NewGuid())]),
         Position = new Position(revision, default),
         Sessions = Sessions.None,
-        State = before.Apply(new WriteStore([], [.. keys.Select(key => new SetEntry($"{key}", PayloadKind.Bytes, new byte[1000]))]), out _) with { IsLarge = true },
+        State =
+            before.Apply(new WriteStore([], [.. keys.Select(key => new SetEntry($"{key}", PayloadKind.Bytes, new byte[1000]))]), out _) with { IsLarge = true },
     };
 
     private static StateDownload Begin(ulong tag, Position target, params (Position, IRegisterState)[] bases) =>

@@ -64,7 +64,8 @@ public sealed class ValueDifferencesTests
     {
         ProposeBehindCut(seconds: 4);
 
-        var toVoter = _sent.FindAll(sent => sent.Message is AcceptorRequest request and (Accept or { KeepsOrder: true }) && request.To == AgreementEngines.Acceptor(1));
+        var toVoter = _sent.FindAll(
+            sent => sent.Message is AcceptorRequest request and (Accept or { KeepsOrder: true }) && request.To == AgreementEngines.Acceptor(1));
         Assert.Single(toVoter, static sent => sent.Message is Accept);
         Assert.Equal([0.2, 0.4, 0.8, 1.6], toVoter.Zip(toVoter.Skip(1), static (one, next) => Math.Round((next.At - one.At).TotalSeconds, 1)));
     }
@@ -79,7 +80,8 @@ public sealed class ValueDifferencesTests
         Assert.Contains("unchosen", ((TableState)_cluster[0].Engine.Acceptor.Value!.State).Rows.Keys);
     }
 
-    private void AssertNoWholeValue() => Assert.DoesNotContain(_sent, static sent => sent.Message is Accept or Promise && WholeValue.In(sent.Message) is not null);
+    private void AssertNoWholeValue() =>
+        Assert.DoesNotContain(_sent, static sent => sent.Message is Accept or Promise && WholeValue.In(sent.Message) is not null);
 
     private void Record(AgreementEngines.Member member)
     {

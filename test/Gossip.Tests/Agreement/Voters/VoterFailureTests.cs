@@ -23,7 +23,8 @@ public sealed class VoterFailureTests
         RefusingFirewall,
     }
 
-    public static TheoryData<Failure, bool> Failures => [.. from failure in Enum.GetValues<Failure>() from isDurable in new[] { true, false } select (failure, isDurable)];
+    public static TheoryData<Failure, bool> Failures =>
+        [.. from failure in Enum.GetValues<Failure>() from isDurable in new[] { true, false } select (failure, isDurable)];
 
     [Theory]
     [MemberData(nameof(Failures))]

@@ -54,9 +54,11 @@ public sealed class VoterPolicyTests
     [InlineData("a b c", "a b c d e", "a b c d e", "a b c d e")]
     [InlineData("a b c", "a b c", "a", null)]
     [InlineData("a", "a", "b", null)]
-    public void Preferred_nodes_take_the_seats_but_never_lower_their_number(string seats, string candidates, string preferred, string? expected) => Assert.Equal(
-        expected,
-        Text(VoterPolicy.Decide(Of(seats), NothingKnown, [.. Split(candidates).Select(name => Candidate(name) with { IsPreferred = Split(preferred).Contains(name) })])));
+    public void Preferred_nodes_take_the_seats_but_never_lower_their_number(string seats, string candidates, string preferred, string? expected) =>
+        Assert.Equal(
+            expected,
+            Text(VoterPolicy.Decide(
+                Of(seats), NothingKnown, [.. Split(candidates).Select(name => Candidate(name) with { IsPreferred = Split(preferred).Contains(name) })])));
 
     [Fact]
     public void Serving_voter_is_not_replaced_by_a_better_candidate()
@@ -70,10 +72,16 @@ public sealed class VoterPolicyTests
     {
         VoterCandidate[] candidates =
         [
-            Candidate('a', zone: "1"), Candidate('b', zone: "1"), Candidate('c', zone: "1", durable: true), Candidate('d', zone: "2"), Candidate('e', zone: "2", founder: true),
+            Candidate('a', zone: "1"),
+            Candidate('b', zone: "1"),
+            Candidate('c', zone: "1", durable: true),
+            Candidate('d', zone: "2"),
+            Candidate('e', zone: "2", founder: true),
         ];
         Assert.Equal("a c e", Text(VoterPolicy.Decide(Of("a"), NothingKnown, candidates)));
-        Assert.Equal("a b d", Text(VoterPolicy.Decide(Of("a"), NothingKnown, [Candidate('a', zone: "1"), Candidate('b', zone: "1"), Candidate('d', zone: "2")])));
+        Assert.Equal(
+            "a b d",
+            Text(VoterPolicy.Decide(Of("a"), NothingKnown, [Candidate('a', zone: "1"), Candidate('b', zone: "1"), Candidate('d', zone: "2")])));
     }
 
     [Fact]
@@ -81,14 +89,20 @@ public sealed class VoterPolicyTests
     {
         var returned = new AcceptorId(Acceptor('c').Node, Guid.Parse("00000000-0000-0000-0000-0000000000ff"));
         var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('c')] = VoterState.Failed };
-        var next = VoterPolicy.Decide(Of("a b c"), seats, [Candidate('a'), Candidate('b'), new VoterCandidate(returned, "", IsBootstrapNode: true, IsDurable: false)]);
+        var next =
+            VoterPolicy.Decide(Of("a b c"), seats, [Candidate('a'), Candidate('b'), new VoterCandidate(returned, "", IsBootstrapNode: true, IsDurable: false)]);
         Assert.Equal(Configuration.Of(0, [Acceptor('a'), Acceptor('b'), returned]).Acceptors, next!.Value);
     }
 
     [Fact]
     public void Lost_voter_is_not_replaced_while_most_voters_are_missing()
     {
-        var seats = new Dictionary<AcceptorId, VoterState> { [Acceptor('a')] = VoterState.Missing, [Acceptor('b')] = VoterState.Missing, [Acceptor('c')] = VoterState.Departed };
+        var seats = new Dictionary<AcceptorId, VoterState>
+        {
+            [Acceptor('a')] = VoterState.Missing,
+            [Acceptor('b')] = VoterState.Missing,
+            [Acceptor('c')] = VoterState.Departed,
+        };
         Assert.Null(VoterPolicy.Decide(Of("a b c"), seats, [Candidate('d')]));
     }
 
@@ -143,7 +157,8 @@ public sealed class VoterPolicyTests
 
     private static IEnumerable<char> Split(string names) => names.Where(char.IsLetter);
 
-    private static VoterCandidate Candidate(char name, string zone = "", bool founder = false, bool durable = false) => new(Acceptor(name), zone, founder, durable);
+    private static VoterCandidate Candidate(char name, string zone = "", bool founder = false, bool durable = false) =>
+        new(Acceptor(name), zone, founder, durable);
 
     private static AcceptorId Acceptor(char name) => new(new NodeId(new UInt128(0, name)), new Guid(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, (byte)name));
 }

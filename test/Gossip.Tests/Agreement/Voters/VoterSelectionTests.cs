@@ -41,7 +41,8 @@ public sealed class VoterSelectionTests
         AgreementPeer[] peers = [InSlot(other, 1), InSlot(leaving, 2) with { Presence = PeerPresence.Left }];
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, leaving.Acceptor]);
 
-        var chosen = new VoterSelection(self).Choose(Instant.Zero, voters, InSlot(self, 0).Notice!, peers.ToDictionary(static peer => peer.Id), list, new AcceptorResponses());
+        var chosen = new VoterSelection(self)
+            .Choose(Instant.Zero, voters, InSlot(self, 0).Notice!, peers.ToDictionary(static peer => peer.Id), list, new AcceptorResponses());
 
         Assert.Equal(self.Acceptor, Assert.Single(chosen!.Value)); // among equals, the lowest id stays
 
@@ -49,6 +50,13 @@ public sealed class VoterSelectionTests
             setup.Self.Id,
             setup.Address,
             PeerPresence.Present,
-            new AgreementNotice { ReplicaId = setup.Acceptor.ReplicaId, OffersVote = true, IsDurable = setup.IsDurable, BootstrapList = list.Id, BootstrapIndex = slot });
+            new AgreementNotice
+            {
+                ReplicaId = setup.Acceptor.ReplicaId,
+                OffersVote = true,
+                IsDurable = setup.IsDurable,
+                BootstrapList = list.Id,
+                BootstrapIndex = slot,
+            });
     }
 }

@@ -26,7 +26,9 @@ public sealed class ZoneSpreadTests
 
         var next = Decide(first, nodes, Today) ?? first;
 
-        Assert.Equal(expected, string.Join(' ', nodes.Where(node => next.Contains(node.Acceptor)).Select(static node => node.Zone.PadLeft(1, '-')).Order(StringComparer.Ordinal)));
+        Assert.Equal(
+            expected,
+            string.Join(' ', nodes.Where(node => next.Contains(node.Acceptor)).Select(static node => node.Zone.PadLeft(1, '-')).Order(StringComparer.Ordinal)));
     }
 
     [Fact]
@@ -68,7 +70,10 @@ public sealed class ZoneSpreadTests
     private static (List<VoterCandidate> Nodes, Configuration Voters) Draw(SeededRandom random, string[] zones)
     {
         List<VoterCandidate> nodes =
-            [.. Enumerable.Range(0, 3 + random.Next(9)).Select(index => Node(index, zones[random.Next(zones.Length)], random.Next(2) == 0, random.Next(4) > 0))];
+            [
+                .. Enumerable.Range(0, 3 + random.Next(9))
+                    .Select(index => Node(index, zones[random.Next(zones.Length)], random.Next(2) == 0, random.Next(4) > 0)),
+            ];
         return (nodes, Configuration.Of(1, nodes.OrderBy(_ => random.NextUInt64()).Take(3).Select(static node => node.Acceptor)));
     }
 

@@ -59,10 +59,14 @@ internal sealed class BootstrapWorld
     {
         _random = new SeededRandom(seed);
         Advice = advice ?? (FoundingAdvice)_random.Next((int)FoundingAdvice.NoOptions);
-        _cluster = new AgreementEngines(seed) { Hearing = Advice == FoundingAdvice.NoOptions ? Hearing : 1 }; // below 1, a node has joined the others before it decides
+
+        // Below 1, a node has joined the others before it decides.
+        _cluster = new AgreementEngines(seed) { Hearing = Advice == FoundingAdvice.NoOptions ? Hearing : 1 };
         _isDurable = Advice != FoundingAdvice.NoOptions && (Advice == FoundingAdvice.OneList || _random.Next(2) == 0);
         var founders = 2 + _random.Next(MostFounders - 1);
-        _nodes = Advice == FoundingAdvice.SomeOthers || (_isDurable && Advice != FoundingAdvice.Number) ? founders + _random.Next(MostNodes - founders + 1) : founders;
+        _nodes = Advice == FoundingAdvice.SomeOthers || (_isDurable && Advice != FoundingAdvice.Number)
+            ? founders + _random.Next(MostNodes - founders + 1)
+            : founders;
         _hasEarlierNodes = _random.Next(4) == 0;
         _plans = Draw(founders);
         IsFounded = Advice is FoundingAdvice.OneList or FoundingAdvice.Number or FoundingAdvice.NoOptions || Agreed(_plans).Any();
@@ -86,7 +90,8 @@ internal sealed class BootstrapWorld
     private double Seconds => (_cluster.Now - Instant.Zero).TotalSeconds;
 
     /// <summary>All nodes know one table.</summary>
-    private bool IsKnown => Enumerable.Range(0, _nodes).Where(node => _counts[node]).Select(node => _cluster[node].Engine.HistoryId).Distinct().ToList() is [{ IsNone: false }];
+    private bool IsKnown =>
+        Enumerable.Range(0, _nodes).Where(node => _counts[node]).Select(node => _cluster[node].Engine.HistoryId).Distinct().ToList() is [{ IsNone: false }];
 
     public static BootstrapWorld Play(ulong seed, Func<BootstrapPlan, BootstrapPlan>? bug = null, FoundingAdvice? advice = null)
     {
@@ -119,7 +124,10 @@ internal sealed class BootstrapWorld
 
     /// <summary>The lists that all nodes on them name.</summary>
     private static IEnumerable<string> Agreed(BootstrapPlan[] plans) =>
-        plans.Where(plan => plan.Mode == BootstrapMode.Inferred && plans.Count(other => other.Mode == BootstrapMode.Inferred && other.Nodes.SequenceEqual(plan.Nodes)) == plan.Nodes.Length).Select(plan => string.Join(' ', plan.Nodes));
+        plans.Where(plan =>
+            plan.Mode == BootstrapMode.Inferred
+            && plans.Count(other => other.Mode == BootstrapMode.Inferred && other.Nodes.SequenceEqual(plan.Nodes)) == plan.Nodes.Length)
+            .Select(plan => string.Join(' ', plan.Nodes));
 
     private int[] Some(int count)
     {
@@ -136,7 +144,8 @@ internal sealed class BootstrapWorld
     private BootstrapPlan Inferred(int node, IEnumerable<int> others)
     {
         var isEarlier = _hasEarlierNodes && _random.Next(3) == 0;
-        return new BootstrapPlan(isEarlier ? BootstrapMode.Listed : BootstrapMode.Inferred, [.. (isEarlier ? others : others.Append(node)).Order().Select(Endpoint)]);
+        return new BootstrapPlan(
+            isEarlier ? BootstrapMode.Listed : BootstrapMode.Inferred, [.. (isEarlier ? others : others.Append(node)).Order().Select(Endpoint)]);
     }
 
     private void Play()
@@ -161,7 +170,8 @@ internal sealed class BootstrapWorld
 
         if (Violation is null && IsFounded && !IsKnown)
         {
-            var nodes = Enumerable.Range(0, _nodes).Select(node => $"{node} {_cluster[node].Engine.HistoryId} {_cluster[node].Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}");
+            var nodes = Enumerable.Range(0, _nodes)
+                .Select(node => $"{node} {_cluster[node].Engine.HistoryId} {_cluster[node].Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}");
             Break($"not all know the table: {string.Join("; ", nodes)}");
         }
     }
@@ -256,5 +266,9 @@ internal sealed class BootstrapWorld
 
     private void Say(string what) => _order.Add(string.Create(CultureInfo.InvariantCulture, $"{Seconds - 3600:F1} {what}"));
 
-    private void Break(string rule) => Violation ??= $"{rule} ({Advice}, {(_isDurable ? "on disk" : "in memory")}, {string.Join(" / ", _plans.Select(plan => string.Join(' ', plan.Nodes.Select(founder => founder.Port % 10))))}); before that: {string.Join("; ", _order)}";
+    private void Break(string rule) =>
+        Violation ??=
+            $"{rule} ({Advice}, {(_isDurable ? "on disk" : "in memory")}, "
+            + $"{string.Join(" / ", _plans.Select(plan => string.Join(' ', plan.Nodes.Select(founder => founder.Port % 10))))}); before that: "
+            + $"{string.Join("; ", _order)}";
 }

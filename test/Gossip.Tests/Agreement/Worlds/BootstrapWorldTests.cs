@@ -34,7 +34,8 @@ public sealed class BootstrapWorldTests
     {
         Assert.Contains(PlayAll(FoundingAdvice.NoOptions), world => world.Forgotten > 0);
         Assert.Contains(
-            Enumerable.Range(1, Seeds).Select(seed => BootstrapWorld.Play((ulong)seed, plan => plan with { Mode = BootstrapMode.Alone }, FoundingAdvice.NoOptions)),
+            Enumerable.Range(1, Seeds)
+                .Select(seed => BootstrapWorld.Play((ulong)seed, plan => plan with { Mode = BootstrapMode.Alone }, FoundingAdvice.NoOptions)),
             world => world.Violation?.StartsWith("two first tables are known", StringComparison.Ordinal) == true);
     }
 
@@ -56,9 +57,13 @@ public sealed class BootstrapWorldTests
     private static ICollection<BootstrapWorld> PlayAll(FoundingAdvice? advice = null)
     {
         var worlds = new ConcurrentDictionary<ulong, BootstrapWorld>();
-        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i => worlds[FirstSeed + (ulong)i] = BootstrapWorld.Play(FirstSeed + (ulong)i, advice: advice));
+        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i =>
+            worlds[FirstSeed + (ulong)i] = BootstrapWorld.Play(FirstSeed + (ulong)i, advice: advice));
 
-        var violations = worlds.Where(world => world.Value.Violation is not null).OrderBy(world => world.Key).Select(world => $"seed {world.Key}: {world.Value.Violation}").ToList();
+        var violations = worlds.Where(world => world.Value.Violation is not null)
+            .OrderBy(world => world.Key)
+            .Select(world => $"seed {world.Key}: {world.Value.Violation}")
+            .ToList();
         Assert.True(violations.Count == 0, string.Join(Environment.NewLine, violations));
         return worlds.Values;
     }

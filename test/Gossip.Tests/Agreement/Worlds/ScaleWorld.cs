@@ -56,7 +56,8 @@ internal sealed class ScaleWorld
 
     private double Seconds => (_cluster.Now - Instant.Zero).TotalSeconds;
 
-    private List<int> Running => [.. _cluster.Members.Values.Where(member => member.IsRunning && member.LeavesAt == Instant.Never).Select(member => member.Node)];
+    private List<int> Running =>
+        [.. _cluster.Members.Values.Where(member => member.IsRunning && member.LeavesAt == Instant.Never).Select(member => member.Node)];
 
     /// <param name="seed">Determines the run.</param>
     /// <param name="nodes">The number of nodes.</param>
@@ -172,7 +173,8 @@ internal sealed class ScaleWorld
                 }
 
                 var key = $"{++_rows}";
-                var result = _cluster.Change(node, TableFormat.Encode(new InsertRow(table.Version, key, Encoding.UTF8.GetBytes(key), IsTerminal: false, Floor: 0)), 2);
+                var result =
+                    _cluster.Change(node, TableFormat.Encode(new InsertRow(table.Version, key, Encoding.UTF8.GetBytes(key), IsTerminal: false, Floor: 0)), 2);
                 if (result.Status == ClientStatus.Done)
                 {
                     _keys.Add(key);

@@ -9,7 +9,8 @@ public sealed class ScaleWorldTests
     private const ulong FirstSeed = 1;
     private static readonly int Seeds = LongAttribute.Size(sample: 6, whole: 50);
 
-    public static TheoryData<int, bool> Clusters => new() { { 2, true }, { 3, true }, { 5, true }, { 6, true }, { 9, true }, { 2, false }, { 3, false }, { 5, false }, { 6, false }, { 9, false } };
+    public static TheoryData<int, bool> Clusters =>
+        new() { { 2, true }, { 3, true }, { 5, true }, { 6, true }, { 9, true }, { 2, false }, { 3, false }, { 5, false }, { 6, false }, { 9, false } };
 
     [Theory]
     [MemberData(nameof(Clusters))]
@@ -18,7 +19,10 @@ public sealed class ScaleWorldTests
     {
         var worlds = Play(nodes, isDurable, asksFirst: true);
 
-        var violations = worlds.Where(world => world.Value.Violation is not null).OrderBy(world => world.Key).Select(world => $"seed {world.Key}: {world.Value.Violation}").ToList();
+        var violations = worlds.Where(world => world.Value.Violation is not null)
+            .OrderBy(world => world.Key)
+            .Select(world => $"seed {world.Key}: {world.Value.Violation}")
+            .ToList();
         Assert.True(violations.Count == 0, string.Join(Environment.NewLine, violations));
         Assert.All(worlds, world => Assert.Equal(0, world.Value.FailedChanges)); // no message is lost
         Assert.Contains(worlds.Values, world => world.Stops > 0);
@@ -36,7 +40,8 @@ public sealed class ScaleWorldTests
     private static ConcurrentDictionary<ulong, ScaleWorld> Play(int nodes, bool isDurable, bool asksFirst)
     {
         var worlds = new ConcurrentDictionary<ulong, ScaleWorld>();
-        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i => worlds[FirstSeed + (ulong)i] = ScaleWorld.Play(FirstSeed + (ulong)i, nodes, isDurable, asksFirst));
+        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i =>
+            worlds[FirstSeed + (ulong)i] = ScaleWorld.Play(FirstSeed + (ulong)i, nodes, isDurable, asksFirst));
         return worlds;
     }
 }

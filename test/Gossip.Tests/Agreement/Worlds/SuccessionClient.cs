@@ -56,11 +56,15 @@ internal sealed class SuccessionClient(AgreementEngines cluster, SuccessionHisto
             Seen = table;
             _key = $"{node}-{++_rows}";
             _before = history.Highest;
-            _ticket = cluster.BeginChange(node, TableFormat.Encode(new InsertRow(table.Version, _key, Encoding.UTF8.GetBytes(_key), IsTerminal: false, Floor: 0)), patience);
+            _ticket = cluster.BeginChange(
+                node,
+                TableFormat.Encode(new InsertRow(table.Version, _key, Encoding.UTF8.GetBytes(_key), IsTerminal: false, Floor: 0)),
+                patience);
             return;
         }
 
-        if (_key is not null && answer.Status == ClientStatus.Done && TableFormat.TryReadResult(answer.Result.Span, out var result) && result.Outcome == TableOutcome.Done)
+        if (_key is not null && answer.Status == ClientStatus.Done
+            && TableFormat.TryReadResult(answer.Result.Span, out var result) && result.Outcome == TableOutcome.Done)
         {
             history.Wrote(_key, result.Version.Number, _before);
         }

@@ -34,7 +34,8 @@ internal sealed class SuccessionHistory
             return false;
         }
 
-        if (_registers.Values.FirstOrDefault(other => other.Ordinal == historyId.Ordinal && other.Incarnation != historyId.Incarnation) is { IsNone: false } rival)
+        if (_registers.Values.FirstOrDefault(other => other.Ordinal == historyId.Ordinal && other.Incarnation != historyId.Incarnation)
+            is { IsNone: false } rival)
         {
             Break($"{historyId} stands beside {rival}");
         }

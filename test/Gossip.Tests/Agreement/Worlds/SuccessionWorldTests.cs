@@ -14,9 +14,13 @@ public sealed class SuccessionWorldTests
     public void Chain_of_successors_keeps_all_guarantees()
     {
         var worlds = new System.Collections.Concurrent.ConcurrentDictionary<ulong, SuccessionWorld>();
-        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i => worlds[FirstSeed + (ulong)i] = SuccessionWorld.Play(FirstSeed + (ulong)i));
+        Parallel.For(0, Seeds, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i =>
+            worlds[FirstSeed + (ulong)i] = SuccessionWorld.Play(FirstSeed + (ulong)i));
 
-        var violations = worlds.Where(world => world.Value.History.Violation is not null).OrderBy(world => world.Key).Select(world => $"seed {world.Key}: {world.Value.History.Violation}").ToList();
+        var violations = worlds.Where(world => world.Value.History.Violation is not null)
+            .OrderBy(world => world.Key)
+            .Select(world => $"seed {world.Key}: {world.Value.History.Violation}")
+            .ToList();
         Assert.True(violations.Count == 0, string.Join(Environment.NewLine, violations));
         foreach (var (what, count) in new (string, Func<SuccessionWorld, int>)[]
         {

@@ -118,7 +118,8 @@ public abstract class HardshipScenario : IAsyncLifetime
             await stopping;
         }
 
-        await Awaiting.UntilAsync(async () => (await _observer.GetCoordinationStatusAsync(Token))!.HasQuorum && _observer.View.Find(voterId)?.IsPresent != true);
+        await Awaiting.UntilAsync(
+            async () => (await _observer.GetCoordinationStatusAsync(Token))!.HasQuorum && _observer.View.Find(voterId)?.IsPresent != true);
         var kept = long.Parse((await _observer.Store.GetAsync("written", Token))!.ReadText(), CultureInfo.InvariantCulture);
         AssertWithin("loss of writes", kept, lastWrite, TimeSpan.FromSeconds(1));
         Assert.True(isKilled || kept == lastWrite, "A planned stop lost a write.");
@@ -202,7 +203,8 @@ public abstract class HardshipScenario : IAsyncLifetime
         {
             await Task.Delay(100, Token);
             var status = await _observer.GetTableStatusAsync(Token);
-            (table, lockStore) = ([.. status.Acceptors.Select(static voter => voter.Node)], [.. status.Coordination!.Acceptors.Select(static voter => voter.Node)]);
+            (table, lockStore) =
+                ([.. status.Acceptors.Select(static voter => voter.Node)], [.. status.Coordination!.Acceptors.Select(static voter => voter.Node)]);
             Assert.Equal((3, 3), (table.Length, lockStore.Length));
             var absence = cutOffBefore + Stopwatch.GetElapsedTime(since);
             Assert.True(table.Contains(missing.Id) || absence >= delay, $"The voter was replaced after {absence} instead of at least {delay}.");

@@ -66,7 +66,9 @@ public sealed class CutLinkProcessTests : HardshipScenario
 }
 
 /// <summary>The holder of the lock has 3000 writes to the store in progress at all times.</summary>
-/// <remarks>The flood takes all the processor time that it gets. Beside it, the nodes of other tests would have a second hardship, and so would its own.</remarks>
+/// <remarks>
+/// The flood takes all the processor time that it gets. Beside it, the nodes of other tests would have a second hardship, and so would its own.
+/// </remarks>
 [Collection(nameof(FloodedProcessTests))]
 [CollectionDefinition(nameof(FloodedProcessTests), DisableParallelization = true)]
 [Real]

@@ -6,7 +6,9 @@ using Xunit;
 
 namespace Gossip.Tests.Coordination.Hardship;
 
-/// <summary>The program of a <see cref="NodeProcess"/>: one node that obeys lines on its input, and reports on its output. It uses no thread of the pool.</summary>
+/// <summary>
+/// The program of a <see cref="NodeProcess"/>: one node that obeys lines on its input, and reports on its output. It uses no thread of the pool.
+/// </summary>
 internal static class NodeProgram
 {
     internal const string Setting = "GOSSIP_TEST_NODE";
@@ -118,7 +120,9 @@ internal sealed record NodeSetup(string Key, bool TcpOnly, string? Seed = null, 
             EncryptionKeys = { Key },
             TcpOnly = TcpOnly,
             AdvertiseAddress = Relay,
-            Table = Directory is null ? new TableOptions { Founding = TableFounding.Never } : new TableOptions { InitialNodes = InitialNodes, DataDirectory = Directory },
+            Table = Directory is null
+                ? new TableOptions { Founding = TableFounding.Never }
+                : new TableOptions { InitialNodes = InitialNodes, DataDirectory = Directory },
         };
         (options.Table.LeaseTime, options.Table.Votes) = (LeaseTime, Votes);
         if (Seed is not null)

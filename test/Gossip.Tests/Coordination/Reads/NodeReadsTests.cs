@@ -117,7 +117,8 @@ public sealed class NodeReadsTests
         }
     }
 
-    private static Task<GossipNode> AddReaderAsync(GossipTestCluster cluster) => cluster.AddAsync("reader", static options => options.Table!.Votes = false, Token);
+    private static Task<GossipNode> AddReaderAsync(GossipTestCluster cluster) =>
+        cluster.AddAsync("reader", static options => options.Table!.Votes = false, Token);
 
     private static async Task<T> NextAsync<T>(GossipTestCluster cluster, IAsyncEnumerator<T> items)
     {

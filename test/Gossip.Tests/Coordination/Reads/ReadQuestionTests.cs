@@ -22,13 +22,17 @@ public sealed class ReadQuestionTests
     {
         var lease = Apply(new OpenLease(AgreementCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
         string[] names = ["a", new('l', CoordinationLimits.MaxNameBytes), "l~", "z"];
-        var tokens = Enumerable.Range(0, 600).Select(i => Apply(new RequestLock(lease, i + 1, names[i < 4 ? i : 1], new LockTerms(1, true), Waits: false)).Number).ToList();
+        var tokens = Enumerable.Range(0, 600)
+            .Select(i => Apply(new RequestLock(lease, i + 1, names[i < 4 ? i : 1], new LockTerms(1, true), Waits: false)).Number)
+            .ToList();
 
         var pages = Pages(new ReadQuestion(ReadKind.Holders, "l"));
 
         Assert.Equal(2, pages.Count);
         Assert.Equal([tokens[1], .. tokens[4..], tokens[2]], ReadAnswer.Join(pages).Holders.Select(static holder => holder.Token));
-        Assert.Equal(new LockHolder("z", AgreementCluster.Life(1), "here", tokens[3], true), Assert.Single(Ask(new ReadQuestion(ReadKind.Holder, "z")).Holders));
+        Assert.Equal(
+            new LockHolder("z", AgreementCluster.Life(1), "here", tokens[3], true),
+            Assert.Single(Ask(new ReadQuestion(ReadKind.Holder, "z")).Holders));
     }
 
     [Fact]
@@ -135,7 +139,9 @@ public sealed class ReadQuestionTests
         Apply(new RequestLock(lease, 1, "first", LockTerms.Exclusive, Waits: false));
         Set("first");
         var (value, format) = (Value(), new AgreementFormat(new ValueFormat(new CoordinationFormat(CoordinationLimits.DefaultLeaseTime))));
-        var questions = Enum.GetValues<ReadKind>().Select(static kind => new ReadQuestion(kind, "first") { From = "f", Number = 1, WantsKeys = true, Snapshot = 7 }).ToList();
+        var questions = Enum.GetValues<ReadKind>()
+            .Select(static kind => new ReadQuestion(kind, "first") { From = "f", Number = 1, WantsKeys = true, Snapshot = 7 })
+            .ToList();
         var asked = new Questions([.. questions.Select(static question => new EncodedItem(question.Encode()))]);
         var findings = asked.Answer(Instant.Zero, _answerer, value);
         const int Bound = 32 * 1024, Factor = 256;

@@ -20,7 +20,8 @@ public sealed class DnsAnswerTests
     public void Lower_priorities_come_first()
     {
         var random = new SeededRandom(1);
-        var arranged = DnsAnswer.OrderByPriorityAndWeight([Service("x", 20, 9), Service("x", 0, 0), Service("x", 10, 1), Service("x", 10, 5)], random.Next).Select(record => (int)record.Service.Priority);
+        var arranged = DnsAnswer.OrderByPriorityAndWeight([Service("x", 20, 9), Service("x", 0, 0), Service("x", 10, 1), Service("x", 10, 5)], random.Next)
+            .Select(record => (int)record.Service.Priority);
         Assert.Equal([0, 10, 10, 20], arranged);
     }
 
@@ -32,7 +33,10 @@ public sealed class DnsAnswerTests
         var first = new Dictionary<ushort, int>();
         for (var round = 0; round < rounds; round++)
         {
-            DnsRecord[] arranged = [.. DnsAnswer.OrderByPriorityAndWeight([Service("x", 0, 60), Service("x", 0, 0), Service("x", 0, 30), Service("x", 0, 10)], random.Next)];
+            DnsRecord[] arranged =
+            [
+                .. DnsAnswer.OrderByPriorityAndWeight([Service("x", 0, 60), Service("x", 0, 0), Service("x", 0, 30), Service("x", 0, 10)], random.Next),
+            ];
             Assert.Equal(4, arranged.Distinct().Count());
             first[arranged[0].Service.Weight] = first.GetValueOrDefault(arranged[0].Service.Weight) + 1;
         }
@@ -49,7 +53,8 @@ public sealed class DnsAnswerTests
 
     private static DnsRecord Alias(string name, string target) => new(name, DnsType.Cname, 60) { Target = target };
 
-    private static DnsRecord Service(string name, ushort priority, ushort weight) => new(name, DnsType.Srv, 60) { Target = "t", Service = new DnsService(priority, weight, 1) };
+    private static DnsRecord Service(string name, ushort priority, ushort weight) =>
+        new(name, DnsType.Srv, 60) { Target = "t", Service = new DnsService(priority, weight, 1) };
 
     private static (string, int) Follow(params DnsRecord[] answers)
     {

@@ -34,7 +34,9 @@ public sealed class DnsCacheTests
     [InlineData(3u, 3)]
     [InlineData(900u, 5)]
     public void Negative_answer_is_cached_for_at_most_five_seconds(uint? said, int seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), DnsCache.TtlOf(new DnsResponse(1, new DnsQuestion("a", DnsType.A), DnsCode.NoSuchName, false) { NegativeTtl = said }));
+        Assert.Equal(
+            TimeSpan.FromSeconds(seconds),
+            DnsCache.TtlOf(new DnsResponse(1, new DnsQuestion("a", DnsType.A), DnsCode.NoSuchName, false) { NegativeTtl = said }));
 
     [Fact]
     public void Full_cache_evicts_the_answer_that_expires_first()

@@ -21,7 +21,12 @@ public sealed class DnsClientTests
         await using var server = new FakeDns((query, _) => [DnsBytes.Reply(
             query,
             answers: [DnsBytes.Service(Service, 10, 0, 7002, "two.example", ttl: 30), DnsBytes.Service(Service, 0, 0, 7001, "one.example", ttl: 30)],
-            additional: [DnsBytes.Address("one.example", "10.0.0.1"), DnsBytes.Address("one.example", "2001:db8::1"), DnsBytes.Address("three.example", "10.0.0.3")])]);
+            additional:
+            [
+                DnsBytes.Address("one.example", "10.0.0.1"),
+                DnsBytes.Address("one.example", "2001:db8::1"),
+                DnsBytes.Address("three.example", "10.0.0.3"),
+            ])]);
         var clock = new TestClock();
         var client = Client(clock, server);
 
@@ -40,7 +45,12 @@ public sealed class DnsClientTests
     [Fact]
     public async Task Truncated_answer_is_fetched_over_tcp()
     {
-        await using var server = new FakeDns((query, overTcp) => [overTcp ? DnsBytes.Reply(query, answers: [.. Enumerable.Range(1, 500).Select(i => DnsBytes.Service(Service, 0, 1, i, $"n{i}.example"))]) : DnsBytes.Reply(query, isCut: true)]);
+        await using var server = new FakeDns((query, overTcp) =>
+            [
+                overTcp
+                    ? DnsBytes.Reply(query, answers: [.. Enumerable.Range(1, 500).Select(i => DnsBytes.Service(Service, 0, 1, i, $"n{i}.example"))])
+                    : DnsBytes.Reply(query, isCut: true),
+            ]);
         var targets = await Client(TimeProvider.System, server).FindServiceAsync(Service, Token).InTime();
         Assert.Equal(Enumerable.Range(1, 500), targets.Select(target => (int)target.Port).Order());
         Assert.Equal([false, true], server.Asked.Select(asked => asked.OverTcp));
@@ -55,7 +65,11 @@ public sealed class DnsClientTests
             var lie = DnsBytes.Service(Service, 0, 0, 666, "evil.example");
             return
             [
-                [], [1, 2, 3], query, DnsBytes.Reply(otherId, answers: [lie]), DnsBytes.Reply([.. query[..2], .. DnsBytes.Query(0, "other.example", DnsBytes.Srv)[2..]], answers: [lie]),
+                [],
+                [1, 2, 3],
+                query,
+                DnsBytes.Reply(otherId, answers: [lie]),
+                DnsBytes.Reply([.. query[..2], .. DnsBytes.Query(0, "other.example", DnsBytes.Srv)[2..]], answers: [lie]),
                 DnsBytes.Reply(query, answers: [DnsBytes.Service(Service, 0, 0, 7001, "one.example")]),
             ];
         });
@@ -116,7 +130,8 @@ public sealed class DnsClientTests
         {
             ("short.x", _) => DnsBytes.Reply(query, code: 3),
             ("short.y", _) => DnsBytes.Reply(query, answers: [DnsBytes.Alias("short.y", "middle.example")]),
-            ("middle.example", _) => DnsBytes.Reply(query, answers: [DnsBytes.Alias("middle.example", "end.example"), DnsBytes.Service("end.example", 0, 0, 7001, "one.example")]),
+            ("middle.example", _) =>
+                DnsBytes.Reply(query, answers: [DnsBytes.Alias("middle.example", "end.example"), DnsBytes.Service("end.example", 0, 0, 7001, "one.example")]),
             _ => DnsBytes.Reply(query, code: 2),
         }]);
         var client = new DnsClient(() => new DnsSettings { Servers = [server.Endpoint], SearchDomains = ["x", "y"] }, TimeProvider.System, 1);
@@ -127,7 +142,8 @@ public sealed class DnsClientTests
     [Fact]
     public async Task Endless_alias_chain_fails()
     {
-        await using var server = new FakeDns((query, _) => [DnsBytes.Reply(query, answers: [DnsBytes.Alias(DnsBytes.Asked(query).Name, "x" + DnsBytes.Asked(query).Name)])]);
+        await using var server = new FakeDns(
+            (query, _) => [DnsBytes.Reply(query, answers: [DnsBytes.Alias(DnsBytes.Asked(query).Name, "x" + DnsBytes.Asked(query).Name)])]);
         var error = await Assert.ThrowsAsync<LookupException>(() => Client(TimeProvider.System, server).FindServiceAsync("a.example", Token).InTime());
         Assert.Contains("alias", error.Message, StringComparison.Ordinal);
     }
@@ -137,7 +153,8 @@ public sealed class DnsClientTests
     {
         await using var server = new FakeDns((query, _) => [DnsBytes.Asked(query) switch
         {
-            ("both.example", DnsBytes.A) => DnsBytes.Reply(query, answers: [DnsBytes.Address("both.example", "10.0.0.1"), DnsBytes.Address("both.example", "10.0.0.2")]),
+            ("both.example", DnsBytes.A) =>
+                DnsBytes.Reply(query, answers: [DnsBytes.Address("both.example", "10.0.0.1"), DnsBytes.Address("both.example", "10.0.0.2")]),
             ("both.example", _) => DnsBytes.Reply(query, answers: [DnsBytes.Address("both.example", "2001:db8::1")]),
             ("six.example", DnsBytes.Aaaa) => DnsBytes.Reply(query, answers: [DnsBytes.Address("six.example", "2001:db8::6")]),
             _ => DnsBytes.Reply(query),
@@ -170,5 +187,6 @@ public sealed class DnsClientTests
 
     private static string Text(ServiceTarget target) => $"{target.Host}:{target.Port} {string.Join(' ', target.Addresses)}";
 
-    private static DnsClient Client(TimeProvider time, params FakeDns[] servers) => new(() => new DnsSettings { Servers = [.. servers.Select(server => server.Endpoint)] }, time, 1);
+    private static DnsClient Client(TimeProvider time, params FakeDns[] servers) =>
+        new(() => new DnsSettings { Servers = [.. servers.Select(server => server.Endpoint)] }, time, 1);
 }

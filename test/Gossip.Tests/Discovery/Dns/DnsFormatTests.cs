@@ -46,7 +46,11 @@ public sealed class DnsFormatTests
         var target = DnsBytes.Query(0, "_gossip._tcp.example", DnsBytes.Srv).AsSpan().IndexOf("\aexample"u8);
         byte[] pointed = [1, (byte)'N', 0xc0, (byte)target]; // N.example
         var reply = DnsBytes.Reply(Query,
-            answers: [DnsBytes.Record(DnsBytes.Question, DnsBytes.Srv, 30, [.. DnsBytes.Number(1), .. DnsBytes.Number(2), .. DnsBytes.Number(7000), .. pointed]), DnsBytes.Record(DnsBytes.Question, DnsBytes.Txt, 1, [1, 2, 3])],
+            answers:
+            [
+                DnsBytes.Record(DnsBytes.Question, DnsBytes.Srv, 30, [.. DnsBytes.Number(1), .. DnsBytes.Number(2), .. DnsBytes.Number(7000), .. pointed]),
+                DnsBytes.Record(DnsBytes.Question, DnsBytes.Txt, 1, [1, 2, 3]),
+            ],
             authorities: [DnsBytes.StartOfAuthority("example", 300, 20)],
             additional: [DnsBytes.Address("n.example", "10.0.0.1"), DnsBytes.Address("n.example", "2001:db8::1", ttl: 0x80000000)]);
 
@@ -85,7 +89,11 @@ public sealed class DnsFormatTests
         Assert.False(DnsFormat.TryReadResponse([.. good[..2], 0xa8, .. good[3..]], out _)); // another operation
         Assert.False(DnsFormat.TryReadResponse([.. good[..4], 0, 2, .. good[6..]], out _)); // two questions
         Assert.False(DnsFormat.TryReadResponse(DnsBytes.Reply(Query, answers: [DnsBytes.Record(DnsBytes.Question, DnsBytes.A, 1, [1, 2, 3])]), out _));
-        Assert.False(DnsFormat.TryReadResponse(DnsBytes.Reply(Query, answers: [DnsBytes.Record(DnsBytes.Question, DnsBytes.Cname, 1, [.. DnsBytes.Name("a"), 0])]), out _)); // more than a name
+
+        // More than a name.
+        Assert.False(DnsFormat.TryReadResponse(
+            DnsBytes.Reply(Query, answers: [DnsBytes.Record(DnsBytes.Question, DnsBytes.Cname, 1, [.. DnsBytes.Name("a"), 0])]),
+            out _));
         Assert.False(DnsFormat.TryReadResponse(DnsBytes.Reply(Query, answers: [DnsBytes.Record(DnsBytes.Question, DnsBytes.Srv, 1, [0, 0, 0])]), out _));
     }
 
@@ -107,7 +115,14 @@ public sealed class DnsFormatTests
     public void Records_with_invalid_names_are_skipped()
     {
         byte[] odd = [3, (byte)'a', (byte)' ', (byte)'b', 0];
-        var reply = DnsBytes.Reply(Query, answers: [DnsBytes.Record(odd, DnsBytes.A, 1, [1, 2, 3, 4]), DnsBytes.Record(DnsBytes.Question, DnsBytes.Cname, 1, odd), DnsBytes.Service("_gossip._tcp.example", 0, 0, 1, "y")]);
+        var reply = DnsBytes.Reply(
+            Query,
+            answers:
+            [
+                DnsBytes.Record(odd, DnsBytes.A, 1, [1, 2, 3, 4]),
+                DnsBytes.Record(DnsBytes.Question, DnsBytes.Cname, 1, odd),
+                DnsBytes.Service("_gossip._tcp.example", 0, 0, 1, "y"),
+            ]);
         Assert.True(DnsFormat.TryReadResponse(reply, out var response));
         Assert.Equal("y", Assert.Single(response.Answers).Target);
     }

@@ -32,7 +32,13 @@ public sealed class DnsmasqTests
         Assert.Contains(IPAddress.Loopback, targets[0].Addresses);
         Assert.Equal(Many, (await client.FindServiceAsync("_many._tcp.test", Token).InTime()).DistinctBy(target => target.Port).Count());
         Assert.Equal(["127.0.0.1", "::1"], (await client.FindHostAsync("alias.test", Token).InTime()).Select(ip => ip.ToString()));
-        Assert.Equal(["127.0.0.1"], (await new DnsClient(() => server.Settings with { SearchDomains = ["nowhere.test", "test"] }, TimeProvider.System, 1).FindHostAsync("a", Token).InTime()).Where(ip => ip.AddressFamily == AddressFamily.InterNetwork).Select(ip => ip.ToString()));
+        Assert.Equal(
+            ["127.0.0.1"],
+            (await new DnsClient(() => server.Settings with { SearchDomains = ["nowhere.test", "test"] }, TimeProvider.System, 1)
+                .FindHostAsync("a", Token)
+                .InTime())
+                .Where(ip => ip.AddressFamily == AddressFamily.InterNetwork)
+                .Select(ip => ip.ToString()));
         var error = await Assert.ThrowsAsync<LookupException>(() => client.FindServiceAsync("_none._tcp.test", Token).InTime());
         Assert.Contains("no such name", error.Message, StringComparison.Ordinal);
     }
@@ -43,12 +49,16 @@ public sealed class DnsmasqTests
         await using var cluster = new LocalCluster();
         var first = await cluster.AddAsync();
         await using var server = await Dnsmasq.StartAsync([
-            string.Create(CultureInfo.InvariantCulture, $"--srv-host=_gossip._tcp.test,node.test,{first.View.Local.Address.Port}"), "--host-record=node.test,127.0.0.1"]);
+            string.Create(CultureInfo.InvariantCulture, $"--srv-host=_gossip._tcp.test,node.test,{first.View.Local.Address.Port}"),
+            "--host-record=node.test,127.0.0.1"]);
         var options = cluster.Options(options => options.DnsServers.Add(server.Endpoint.ToString()));
         options.Seeds.Add("srv+_gossip._tcp.test");
         var second = await cluster.AddAsync(options);
         await cluster.FormedAsync();
-        Assert.Equal(first.Instance, (await second.JoinAsync(["srv+_gossip._tcp.test", "node.test:" + first.View.Local.Address.Port.ToString(CultureInfo.InvariantCulture)], Token))[1].By);
+        Assert.Equal(
+            first.Instance,
+            (await second.JoinAsync(
+                ["srv+_gossip._tcp.test", "node.test:" + first.View.Local.Address.Port.ToString(CultureInfo.InvariantCulture)], Token))[1].By);
         var failed = (await second.JoinAsync(["srv+_none._tcp.test"], Token)).Single();
         Assert.Equal(JoinFailure.Unresolvable, failed.Failure);
         Assert.Contains("no such name", failed.Error!.Message, StringComparison.Ordinal);
@@ -69,7 +79,14 @@ public sealed class DnsmasqTests
             var server = new Dnsmasq();
             string[] arguments =
             [
-                "--no-daemon", "--conf-file=/dev/null", string.Create(CultureInfo.InvariantCulture, $"--port={server.Endpoint.Port}"), "--listen-address=127.0.0.1", "--bind-interfaces", "--no-resolv", "--no-hosts", "--pid-file",
+                "--no-daemon",
+                "--conf-file=/dev/null",
+                string.Create(CultureInfo.InvariantCulture, $"--port={server.Endpoint.Port}"),
+                "--listen-address=127.0.0.1",
+                "--bind-interfaces",
+                "--no-resolv",
+                "--no-hosts",
+                "--pid-file",
                 "--local=/test/", "--log-facility=/dev/null",
                 .. Environment.IsPrivilegedProcess ? (string[])["--user=root"] : [], .. records,
             ];

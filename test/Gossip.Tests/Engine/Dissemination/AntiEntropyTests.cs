@@ -26,7 +26,9 @@ public class AntiEntropyTests
             for (var i = 0; i < 40; i++)
             {
                 MemberState[] states = [MemberState.Alive, MemberState.Leaving, MemberState.Left];
-                harness.Hear('s', TestNodes.Says((char)random.Next('c', 'z'), states[random.Next(states.Length)], (ulong)random.Next(3), (ulong)random.Next(1, 3)));
+                harness.Hear(
+                    's',
+                    TestNodes.Says((char)random.Next('c', 'z'), states[random.Next(states.Length)], (ulong)random.Next(3), (ulong)random.Next(1, 3)));
             }
 
             harness.Do((engine, now) => engine.ChangeMetadata(now, [new(MetadataKind.Tag, $"tag-{seed}", true), new(MetadataKind.User, "k", random.Next())]));
@@ -178,5 +180,6 @@ public class AntiEntropyTests
     private static List<SentPacket> Streams(EngineHarness harness) => [.. harness.Take().Where(packet => packet.Path != TransmitPath.Datagram)];
 
     private static string Text(EngineHarness harness) => string.Join('\n', harness.Engine.Table.All.OrderBy(member => member.Id).Select(member =>
-        $"{member.Instance} {(member.State == MemberState.Suspect ? MemberState.Alive : member.State)} {member.Incarnation} {string.Join(',', member.Metadata.Tags)} {string.Join(',', member.Metadata.User.Select(pair => $"{pair.Key}={pair.Value}"))}"));
+        $"{member.Instance} {(member.State == MemberState.Suspect ? MemberState.Alive : member.State)} {member.Incarnation} "
+        + $"{string.Join(',', member.Metadata.Tags)} {string.Join(',', member.Metadata.User.Select(pair => $"{pair.Key}={pair.Value}"))}"));
 }

@@ -49,23 +49,25 @@ public sealed class BroadcastRangeTests
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
-    public void Fuzzed_broadcast_range_is_within_the_limits_or_rejected() => Fuzz.Run("broadcast range", [Sample(1, 64), Sample(100, 1), Sample(ulong.MaxValue - 600, 8)], 0, 0, static input =>
-    {
-        if (BroadcastRange.TryRead(input, out var range))
+    public void Fuzzed_broadcast_range_is_within_the_limits_or_rejected() =>
+        Fuzz.Run("broadcast range", [Sample(1, 64), Sample(100, 1), Sample(ulong.MaxValue - 600, 8)], 0, 0, static input =>
         {
-            Assert.True(range.First != 0 && !range.Origin.Id.IsNone);
-            Assert.True(range.BitCount is > 0 and <= BroadcastLimits.PerOrigin);
-            Assert.True(range.First + (ulong)range.BitCount >= range.First);
-            Assert.True(range.Large.Length <= range.Held.Length);
-        }
-    });
+            if (BroadcastRange.TryRead(input, out var range))
+            {
+                Assert.True(range.First != 0 && !range.Origin.Id.IsNone);
+                Assert.True(range.BitCount is > 0 and <= BroadcastLimits.PerOrigin);
+                Assert.True(range.First + (ulong)range.BitCount >= range.First);
+                Assert.True(range.Large.Length <= range.Held.Length);
+            }
+        });
 
     [Theory]
     [InlineData(0UL, 1)]
     [InlineData(1UL, 0)]
     [InlineData(1UL, 65)]
     [InlineData(ulong.MaxValue - 3, 1)]
-    public void Broadcast_range_with_an_invalid_start_or_length_is_rejected(ulong first, int bytes) => Assert.False(BroadcastRange.TryRead(Sample(first, bytes), out _));
+    public void Broadcast_range_with_an_invalid_start_or_length_is_rejected(ulong first, int bytes) =>
+        Assert.False(BroadcastRange.TryRead(Sample(first, bytes), out _));
 
     private static byte[] Sample(ulong first, int bytes)
     {

@@ -233,7 +233,10 @@ public sealed class BroadcastRepairTests
 
         Assert.Empty(Heard(a));
         Assert.Equal(0, a.Engine.Broadcasts.Count);
-        Assert.DoesNotContain(a.Take(), packet => TestPacket.Messages(packet.Bytes).Any(message => message.Kind is MessageKind.BroadcastDigest or MessageKind.BroadcastWant or MessageKind.BroadcastCopy));
+        Assert.DoesNotContain(
+            a.Take(),
+            packet => TestPacket.Messages(packet.Bytes)
+                .Any(message => message.Kind is MessageKind.BroadcastDigest or MessageKind.BroadcastWant or MessageKind.BroadcastCopy));
     }
 
     [Fact]
@@ -318,7 +321,8 @@ public sealed class BroadcastRepairTests
     private static List<int> Sequences(SentPacket packet)
     {
         List<int> sequences = [];
-        var reader = new WireReader(TestPacket.Messages(packet.Bytes).First(message => message.Kind is MessageKind.BroadcastDigest or MessageKind.BroadcastWant).Body);
+        var reader = new WireReader(
+            TestPacket.Messages(packet.Bytes).First(message => message.Kind is MessageKind.BroadcastDigest or MessageKind.BroadcastWant).Body);
         while (reader.Next())
         {
             if (reader.Field == RangeField && BroadcastRange.TryRead(reader.Bytes, out var range))

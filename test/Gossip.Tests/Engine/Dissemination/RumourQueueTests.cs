@@ -142,7 +142,11 @@ public class RumourQueueTests
             {
                 var expected = plain.OrderBy(rumour => rumour.Transmissions).Take(room).ToList(); // which keeps the order of equals
                 Assert.Equal(expected.Select(rumour => rumour.Slot), Offer(queue, room));
-                plain = [.. plain.Except(expected), .. expected.Select(rumour => (rumour.Slot, rumour.Transmissions + 1)).Where(rumour => rumour.Item2 < Limit)];
+                plain =
+                [
+                    .. plain.Except(expected),
+                    .. expected.Select(rumour => (rumour.Slot, rumour.Transmissions + 1)).Where(rumour => rumour.Item2 < Limit),
+                ];
             }
 
             Assert.Equal(plain.Count, queue.Count);

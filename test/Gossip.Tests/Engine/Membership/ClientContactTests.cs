@@ -31,8 +31,12 @@ public class ClientContactTests
         Assert.Equal(MemberState.Alive, _c.Engine.Table.Local.State);
 
         // It applies rumours, but does not spread them.
-        _c.Receive(Connection('a'), TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('d', MemberState.Alive).Write(ref writer)));
-        _c.Receive(Connection('a'), TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('b', MemberState.Suspect).Write(ref writer)));
+        _c.Receive(
+            Connection('a'),
+            TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('d', MemberState.Alive).Write(ref writer)));
+        _c.Receive(
+            Connection('a'),
+            TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('b', MemberState.Suspect).Write(ref writer)));
         for (var i = 0; i < 20; i++)
         {
             Pass();
@@ -99,7 +103,9 @@ public class ClientContactTests
         var death = TestNodes.Says('b', MemberState.Dead) with { History = true };
         _c.Receive(Connection('a'), TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => death.Write(ref writer)));
         Assert.Equal(MemberState.Dead, _c.Member('b').State);
-        _c.Receive(Connection('a'), TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('b', MemberState.Alive, 1).Write(ref writer)));
+        _c.Receive(
+            Connection('a'),
+            TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('b', MemberState.Alive, 1).Write(ref writer)));
         Assert.Equal(MemberState.Alive, _c.Member('b').State);
     }
 
@@ -107,7 +113,9 @@ public class ClientContactTests
     public void Suspicion_never_expires_at_a_client()
     {
         Join();
-        _c.Receive(Connection('a'), TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('b', MemberState.Suspect).Write(ref writer)));
+        _c.Receive(
+            Connection('a'),
+            TestPacket.Of(TestNodes.Instance('a'), (ref WireWriter writer) => TestNodes.Says('b', MemberState.Suspect).Write(ref writer)));
         for (var i = 0; i < 100; i++)
         {
             Pass();
@@ -129,7 +137,8 @@ public class ClientContactTests
 
     private static EngineHarness Client()
     {
-        var client = new EngineHarness(TestNodes.Options('c') with { Endpoint = NodeEndpoint.NotListening, Traits = MemberTraits.Client | MemberTraits.StreamOnly });
+        var client = new EngineHarness(
+            TestNodes.Options('c') with { Endpoint = NodeEndpoint.NotListening, Traits = MemberTraits.Client | MemberTraits.StreamOnly });
         client.Do((engine, now) => engine.Start(now, joining: true));
         return client;
     }

@@ -27,7 +27,8 @@ public class FailureDetectorTests
         const ulong Question = 77;
         var a = EngineHarness.Started('a', 'b', 'c', 'd');
         a.Receive('b', (ref WireWriter writer) =>
-            new ProbeMessage { Sequence = Question, Target = TestNodes.Instance('c'), Endpoint = TestNodes.Endpoint('c') }.Write(ref writer, MessageKind.PingRequest));
+            new ProbeMessage { Sequence = Question, Target = TestNodes.Instance('c'), Endpoint = TestNodes.Endpoint('c') }.Write(
+                ref writer, MessageKind.PingRequest));
         var (target, sequence) = FirstPing(a);
         Assert.Equal('c', target);
 
@@ -68,7 +69,8 @@ public class FailureDetectorTests
         var a = EngineHarness.Started('a', 'b', 'c');
         a.Do((engine, now) => engine.OnDisconnected(now, TestNodes.Endpoint('c')));
 
-        Assert.Equal([MessageKind.Ping], a.Take().Where(packet => packet.To == TestNodes.Endpoint('c')).SelectMany(Kinds).Where(kind => kind == MessageKind.Ping));
+        Assert.Equal(
+            [MessageKind.Ping], a.Take().Where(packet => packet.To == TestNodes.Endpoint('c')).SelectMany(Kinds).Where(kind => kind == MessageKind.Ping));
     }
 
     [Fact]

@@ -138,7 +138,8 @@ public sealed class FirewallTests
         a.Hear('c', TestNodes.Says('b', MemberState.Alive, generation: 2));
         Assert.False(HasSignAfter(0));
 
-        bool HasSignAfter(int probes) => SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time + (Timing.ProbeInterval * probes));
+        bool HasSignAfter(int probes) =>
+            SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time + (Timing.ProbeInterval * probes));
     }
 
     [Theory]

@@ -118,7 +118,9 @@ public sealed class IdentityClaimTests
         var empty = new IdentityClaim();
         empty.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = 1, EmptyOpenings = openings }, random: wins ? 0 : ulong.MaxValue);
         var other = new IdentityClaim();
-        other.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = isOtherEmpty ? 1UL : 4, EmptyOpenings = isOtherEmpty ? 4UL : 0 }, random: wins ? ulong.MaxValue : 0);
+        other.Open(
+            new ClaimGrounds(ReplicaId, Rank: 2) { Openings = isOtherEmpty ? 1UL : 4, EmptyOpenings = isOtherEmpty ? 4UL : 0 },
+            random: wins ? ulong.MaxValue : 0);
 
         empty.OnDuplicate(Describe(other.Statement));
         other.OnDuplicate(Describe(empty.Statement));

@@ -180,7 +180,9 @@ public class JoinResponderTests
     public void At_most_one_of_two_twins_gives_way(int? hostRank, int? newcomerRank, string loser)
     {
         var host = Joining(TestNodes.Options('a') with { Claim = ClaimOf(hostRank) });
-        var newcomer = Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = ClaimOf(newcomerRank) }); // even the generation is the same
+
+        // Even the generation is the same.
+        var newcomer = Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = ClaimOf(newcomerRank) });
 
         Assert.Equal(newcomerRank > hostRank ? JoinStatus.NotReady : JoinStatus.DuplicateId, Join(newcomer, host));
         Assert.Equal(loser == "host", host.Options.Claim.IsLost);
@@ -277,8 +279,12 @@ public class JoinResponderTests
         var (laterToken, earlierToken) = (Guid.NewGuid(), Guid.NewGuid());
         var (later, earlier) = (new IdentityClaim(), new IdentityClaim());
         later.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 0) { Token = laterToken, ReadToken = () => laterToken }, random: 0);
-        earlier.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 2) { Token = earlierToken, ReadToken = () => isSameDirectory ? laterToken : earlierToken }, random: 0);
-        return (Joining(TestNodes.Options('a') with { Claim = later }), Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = earlier }));
+        earlier.Open(
+            new ClaimGrounds(Guid.AllBitsSet, Rank: 2) { Token = earlierToken, ReadToken = () => isSameDirectory ? laterToken : earlierToken },
+            random: 0);
+        return (
+            Joining(TestNodes.Options('a') with { Claim = later }),
+            Joining(TestNodes.Options('a') with { Endpoint = TestNodes.Endpoint('z'), Claim = earlier }));
     }
 
     private static IdentityClaim ClaimOf(int? rank)
@@ -327,7 +333,8 @@ public class JoinResponderTests
     private static JoinStatus ReplyStatus(List<SentPacket> packets)
     {
         var status = 0;
-        var reader = new WireReader(packets.SelectMany(packet => TestPacket.Messages(packet.Bytes)).Single(message => message.Kind == MessageKind.JoinReply).Body);
+        var reader = new WireReader(
+            packets.SelectMany(packet => TestPacket.Messages(packet.Bytes)).Single(message => message.Kind == MessageKind.JoinReply).Body);
         while (reader.Next())
         {
             if (reader.Field == 6)

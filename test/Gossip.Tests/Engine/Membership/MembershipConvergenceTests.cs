@@ -57,7 +57,8 @@ public class MembershipConvergenceTests
                 random.Shuffle(statements);
 
                 // No member refutes here, so every suspicion ends in a death.
-                var expected = statements.Select(statement => statement.State == MemberState.Suspect ? statement with { State = MemberState.Dead } : statement).Max(Rank);
+                var expected =
+                    statements.Select(statement => statement.State == MemberState.Suspect ? statement with { State = MemberState.Dead } : statement).Max(Rank);
                 Assert.True(expected == Outcome(statements, afterSuspicions: true), $"Seed {seed}, round {round}: {Text(statements)}");
             }
         }
@@ -120,5 +121,6 @@ public class MembershipConvergenceTests
 
     private static string Text(MemberStatement[] statements) => string.Join(
         ", ",
-        statements.Select(statement => $"{statement.Subject.Generation}/{statement.Incarnation} {statement.State}{(statement.History ? " (history)" : "")} {statement.Traits}"));
+        statements.Select(statement =>
+            $"{statement.Subject.Generation}/{statement.Incarnation} {statement.State}{(statement.History ? " (history)" : "")} {statement.Traits}"));
 }

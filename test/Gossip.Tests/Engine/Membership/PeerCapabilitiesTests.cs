@@ -8,7 +8,8 @@ namespace Gossip.Tests.Engine.Membership;
 public sealed class PeerCapabilitiesTests
 {
     /// <summary>The minor version of each release, and the features that it announces. The first row is a peer that has announced nothing.</summary>
-    public static TheoryData<int, ulong> Releases => new() { { 0, 0 }, { 1, 0x3 }, { 2, 0x1F }, { 3, 0x3F }, { 4, 0x7F }, { 5, 0xFF }, { 6, 0x3FF }, { 10, 0x7FF } };
+    public static TheoryData<int, ulong> Releases =>
+        new() { { 0, 0 }, { 1, 0x3 }, { 2, 0x1F }, { 3, 0x3F }, { 4, 0x7F }, { 5, 0xFF }, { 6, 0x3FF }, { 10, 0x7FF } };
 
     [Theory]
     [MemberData(nameof(Releases))]

@@ -129,7 +129,8 @@ public class ProbeTranscriptTests
             List<string> lines = [];
             foreach (var packet in _a.Take())
             {
-                if (TestPacket.Messages(packet.Bytes) is not [(MessageKind.Ping or MessageKind.Ack or MessageKind.PingRequest or MessageKind.Nack, var body, _) first, ..]
+                if (TestPacket.Messages(packet.Bytes)
+                    is not [(MessageKind.Ping or MessageKind.Ack or MessageKind.PingRequest or MessageKind.Nack, var body, _) first, ..]
                     || !ProbeMessage.TryRead(body, out var probe))
                 {
                     continue;

@@ -124,7 +124,9 @@ public class MetadataDeltaTests
         Assert.All(outcomes, count => Assert.True(count > Inputs / 1000, $"Outcomes {string.Join(' ', outcomes)}: one was hardly exercised."));
     }
 
-    /// <summary>Replays inputs on a new replica, and gets the bytes that the last one allocates. Unlike those of the runtime, they are the same each time.</summary>
+    /// <summary>
+    /// Replays inputs on a new replica, and gets the bytes that the last one allocates. Unlike those of the runtime, they are the same each time.
+    /// </summary>
     private static long MeasureLastInput(MetadataLimits limits, List<byte[]> inputs)
     {
         var replica = new MetadataSet(limits);

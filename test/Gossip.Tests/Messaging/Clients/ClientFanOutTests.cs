@@ -44,7 +44,9 @@ public sealed class ClientFanOutTests
 
             Assert.Equal(others.Select(client => new TargetResult(client, outcome, null)), result.Targets);
             Assert.Equal(others.Select(static client => client.Id), _heard.Select(static heard => heard.Client).Order());
-            Assert.All(_heard, heard => Assert.Equal(("hello", "news", delivery), (heard.Message.ReadText(), heard.Message.Headers["kind"], heard.Message.Delivery)));
+            Assert.All(
+                _heard,
+                heard => Assert.Equal(("hello", "news", delivery), (heard.Message.ReadText(), heard.Message.Headers["kind"], heard.Message.Delivery)));
         }
     }
 
@@ -63,7 +65,9 @@ public sealed class ClientFanOutTests
         foreach (var sender in Members)
         {
             var results = (await SendAsync(cluster, cluster[sender])).Targets.ToDictionary(static target => target.Target.Id);
-            Assert.Equal([SendOutcome.NoHandler, SendOutcome.Failed, SendOutcome.TimedOut, SendOutcome.Handled], new[] { deaf, failing, slow, good }.Select(client => results[client.Id].Outcome));
+            Assert.Equal(
+                [SendOutcome.NoHandler, SendOutcome.Failed, SendOutcome.TimedOut, SendOutcome.Handled],
+                new[] { deaf, failing, slow, good }.Select(client => results[client.Id].Outcome));
             Assert.Contains("no ü", results[failing.Id].Error, StringComparison.Ordinal);
         }
 
@@ -124,7 +128,9 @@ public sealed class ClientFanOutTests
         var forwarder = cluster["a"].Context.ClientDirectory.List(polling: true).IsEmpty ? "b" : "a";
         var sender = cluster[forwarder == "a" ? "b" : "a"];
 
-        var sends = Task.WhenAll(Enumerable.Range(0, 2 * ClientForwarder.Concurrency).Select(_ => sender.Messages.SendAsync(Target.Clients, Note, MessagePayload.Empty, Patient, Token).AsTask()));
+        var sends = Task.WhenAll(
+            Enumerable.Range(0, 2 * ClientForwarder.Concurrency)
+                .Select(_ => sender.Messages.SendAsync(Target.Clients, Note, MessagePayload.Empty, Patient, Token).AsTask()));
         await cluster.UntilAsync(() => Volatile.Read(ref waiting) >= ClientForwarder.Concurrency, cancellationToken: Token);
         Assert.NotNull(await cluster.RunAsync(sender.GetActivityAsync(cluster.IdOf(forwarder), Token), Token));
 
@@ -147,7 +153,8 @@ public sealed class ClientFanOutTests
 
         foreach (var sender in new[] { cluster[0], cluster[1] })
         {
-            var result = await sender.Messages.SendAsync(Target.Clients, Note, MessagePayload.FromBytes(bytes), new SendOptions { Timeout = TimeSpan.FromMinutes(1), MayCompress = false }, Token);
+            var result = await sender.Messages.SendAsync(
+                Target.Clients, Note, MessagePayload.FromBytes(bytes), new SendOptions { Timeout = TimeSpan.FromMinutes(1), MayCompress = false }, Token);
             Assert.True(result.Succeeded, result.ToString());
         }
 
@@ -160,7 +167,8 @@ public sealed class ClientFanOutTests
         await using var cluster = await MemoryNodes.StartAsync(Members);
         var client = await AddClientAsync(cluster, "x", "b");
         Hear(cluster["c"]);
-        var valid = new ClientMessage([client.Instance], Note, (int)PayloadKind.Bytes, default, Patient.Timeout, Delivery.Reliable, QueueFullMode.Wait, MayCompress: false);
+        var valid = new ClientMessage(
+            [client.Instance], Note, (int)PayloadKind.Bytes, default, Patient.Timeout, Delivery.Reliable, QueueFullMode.Wait, MayCompress: false);
 
         Assert.Equal(SendOutcome.Failed, await ForwardAsync(valid with { Type = MessageTypeNumber.Publication }));
         Assert.Equal(SendOutcome.Failed, await ForwardAsync(valid with { Timeout = TimeSpan.FromDays(1) }));
@@ -170,7 +178,9 @@ public sealed class ClientFanOutTests
         Assert.Single(_heard);
 
         async Task<SendOutcome> ForwardAsync(ClientMessage message) => (await cluster.RunAsync(
-            cluster["a"].Messages.Service.SendLibraryRequestAsync(cluster.IdOf("b"), ClientMessage.RequestType, MessagePayload.FromBytes(message.Encode()), Patient.Timeout, Token), Token)).Answer.Outcome;
+            cluster["a"].Messages.Service.SendLibraryRequestAsync(
+                cluster.IdOf("b"), ClientMessage.RequestType, MessagePayload.FromBytes(message.Encode()), Patient.Timeout, Token),
+            Token)).Answer.Outcome;
     }
 
     [Fact]
@@ -188,7 +198,8 @@ public sealed class ClientFanOutTests
         var messages = cluster["a"].Messages;
 
         await Assert.ThrowsAsync<NotSupportedException>(() => messages.RequestAsync(Target.Clients, Note, MessagePayload.Empty, Token));
-        await Assert.ThrowsAsync<NotSupportedException>(async () => await messages.RequestEachAsync(Target.Clients, Note, MessagePayload.Empty, cancellationToken: Token).ToArrayAsync(Token));
+        await Assert.ThrowsAsync<NotSupportedException>(
+            async () => await messages.RequestEachAsync(Target.Clients, Note, MessagePayload.Empty, cancellationToken: Token).ToArrayAsync(Token));
         await Assert.ThrowsAsync<NotSupportedException>(async () => await messages.SendAsync(Target.Random(Target.Clients), Note, MessagePayload.Empty, Token));
     }
 
@@ -199,7 +210,8 @@ public sealed class ClientFanOutTests
         return
         [
             (nameof(ClientList), WireEncoding.Encode(new ClientList([client], [client]), ClientList.Write)),
-            (nameof(ClientMessage), new ClientMessage([client], Note, 1, new byte[1], TimeSpan.FromSeconds(1), Delivery.Reliable, QueueFullMode.Fail, MayCompress: true).Encode()),
+            (nameof(ClientMessage),
+                new ClientMessage([client], Note, 1, new byte[1], TimeSpan.FromSeconds(1), Delivery.Reliable, QueueFullMode.Fail, MayCompress: true).Encode()),
             (nameof(ClientOutcomes), WireEncoding.Encode(new ClientOutcomes([new ClientOutcome(client, SendOutcome.Failed, "no")]), ClientOutcomes.Write)),
         ];
     }

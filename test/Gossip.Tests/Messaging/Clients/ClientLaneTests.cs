@@ -203,7 +203,8 @@ public sealed class ClientLaneTests
         Assert.Equal(0, _member.Messages.Service.KnownPeers);
     }
 
-    private LaneTable CreateTable() => new(_member, new(_member), new Relay(_member, bytesPerSecond: 0, new(), null!, null!), new(), new(), FlowDefaults.Resolve(new(), hasOrleans: false));
+    private LaneTable CreateTable() =>
+        new(_member, new(_member), new Relay(_member, bytesPerSecond: 0, new(), null!, null!), new(), new(), FlowDefaults.Resolve(new(), hasOrleans: false));
 
     private LanePeer Connect(LaneTable table, int number)
     {

@@ -91,7 +91,8 @@ public class DisposalTests
         var successor = withinTheNode ? _b : _cluster.Add([]);
         await _cluster.Run(_b.Topics.SubscribeAsync("t", static (_, _) => default, cancellationToken: Token)); // has handled them all, which must not matter
         var slow = await _cluster.Run(_b.Topics.SubscribeAsync("t", HangAsync, group, Token));
-        await _cluster.Run(successor.Topics.SubscribeAsync("t", (_, _) => Interlocked.Increment(ref taken) > 0 ? default : throw new OverflowException(), group, Token));
+        await _cluster.Run(
+            successor.Topics.SubscribeAsync("t", (_, _) => Interlocked.Increment(ref taken) > 0 ? default : throw new OverflowException(), group, Token));
         var publishing = Task.WhenAll(Enumerable.Range(0, Count).Select(_ => PublishAsync()));
         await _cluster.RunUntil(() => _events.Count == 1 && Volatile.Read(ref taken) == Count / 2 && _b.Messages.Service.WaitingMessages == (Count / 2) - 1);
 
@@ -119,7 +120,8 @@ public class DisposalTests
         _cluster.Clock.Advance(_cluster.StopTimeout);
         await _cluster.Run(disposing);
 
-        Assert.Contains(lines, static line => line.Contains("the subscription to 't' was disposed, but one of its calls is still running after 00:10:00", StringComparison.Ordinal));
+        Assert.Contains(lines, static line =>
+            line.Contains("the subscription to 't' was disposed, but one of its calls is still running after 00:10:00", StringComparison.Ordinal));
     }
 
     private static Task OnOwnThread(Action action) => Task.Factory.StartNew(action, Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -131,7 +133,8 @@ public class DisposalTests
         _events.Enqueue("ended");
     }
 
-    private Task<SendResult> SendAsync(int type = Type) => _a.Messages.SendAsync(Target.Node(_b.Id), type, MessagePayload.Empty, cancellationToken: Token).AsTask();
+    private Task<SendResult> SendAsync(int type = Type) =>
+        _a.Messages.SendAsync(Target.Node(_b.Id), type, MessagePayload.Empty, cancellationToken: Token).AsTask();
 
     private Task<PublishResult> PublishAsync() => _a.Topics.PublishAsync("t", "x", cancellationToken: Token).AsTask();
 }

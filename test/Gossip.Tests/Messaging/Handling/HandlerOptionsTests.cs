@@ -125,7 +125,8 @@ public class HandlerOptionsTests
         Assert.Equal(["slow 1", "slow 2"], handled.Where(text => text.StartsWith("slow", StringComparison.Ordinal)));
 
         Task<SendResult> SendKeyed(string text, string key) => a.Messages.SendAsync(
-            Target.All, Type, MessagePayload.FromText(text), new SendOptions { Headers = ImmutableDictionary<string, string>.Empty.Add(Key, key) }, Token).AsTask();
+            Target.All, Type, MessagePayload.FromText(text), new SendOptions { Headers = ImmutableDictionary<string, string>.Empty.Add(Key, key) }, Token)
+                .AsTask();
     }
 
     [Fact]
@@ -136,7 +137,8 @@ public class HandlerOptionsTests
         var handled = new ConcurrentQueue<string>();
         using var handler = b.Messages.Handle(Type, Note(handled), BySender);
         cluster.Network.Cut = (_, _, packet) => packet.AsSpan().IndexOf("lost"u8) >= 0;
-        var lost = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("lost"), new SendOptions { Timeout = TimeSpan.FromSeconds(3) }, Token).AsTask();
+        var lost =
+            a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("lost"), new SendOptions { Timeout = TimeSpan.FromSeconds(3) }, Token).AsTask();
         var next = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("next"), Patient, Token).AsTask();
         await cluster.RunUntil(() => cluster.Network.IsEmpty && !b.Messages.Service.IsBusy);
         Assert.Empty(handled);

@@ -3,7 +3,10 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
 
-/// <summary>A handler has its slots for each number of handlers that led to a message, and other limits hold all the same. The world's scenario of overload plays whole cascades.</summary>
+/// <summary>
+/// A handler has its slots for each number of handlers that led to a message, and other limits hold all the same.
+/// The world's scenario of overload plays whole cascades.
+/// </summary>
 [Virtual]
 public sealed class HopTests
 {
@@ -131,7 +134,8 @@ public sealed class HopTests
 
         Assert.True(await _cluster.Run(SendAsync(middle, sender, Inner)));
 
-        async Task AskAsync(TestNode from) => await from.Messages.RequestAsync(Target.Tag("middle").IncludingSelf(), type, MessagePayload.Empty, cancellationToken: Token);
+        async Task AskAsync(TestNode from) =>
+            await from.Messages.RequestAsync(Target.Tag("middle").IncludingSelf(), type, MessagePayload.Empty, cancellationToken: Token);
     }
 
     [Fact]
@@ -274,7 +278,8 @@ public sealed class HopTests
         });
 
         var options = new RequestOptions { Timeout = TimeSpan.FromSeconds(2) };
-        var outer = await Assert.ThrowsAsync<RequestTimeoutException>(() => _cluster.Run(sender.Messages.RequestAsync(middle.Id, Outer, default, options, Token)));
+        var outer = await Assert.ThrowsAsync<RequestTimeoutException>(
+            () => _cluster.Run(sender.Messages.RequestAsync(middle.Id, Outer, default, options, Token)));
 
         var own = (await _cluster.Run(inner.Task)).Targets.Single(target => target.Target == middle.Self);
         Assert.All([outer.Message, own.Error], static text => Assert.Contains(nameof(MessagingOptions.HandlerConcurrency), text, StringComparison.Ordinal));
@@ -283,7 +288,8 @@ public sealed class HopTests
     private static async Task<bool> SendAsync(TestNode from, TestNode to, int type) =>
         (await from.Messages.SendAsync(Target.Node(to.Id), type, default, new() { Timeout = TimeSpan.FromMinutes(1) }, Token)).Succeeded;
 
-    private static Task<bool[]> SendManyAsync(TestNode from, TestNode to, int count) => Task.WhenAll(Enumerable.Range(0, count).Select(_ => SendAsync(from, to, Outer)));
+    private static Task<bool[]> SendManyAsync(TestNode from, TestNode to, int count) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(_ => SendAsync(from, to, Outer)));
 
     private (TestNode Sender, TestNode Middle, TestNode Last) AddNodes(MessagingOptions? ofMiddle = null)
     {

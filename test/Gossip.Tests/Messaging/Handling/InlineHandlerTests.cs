@@ -41,7 +41,8 @@ public sealed class InlineHandlerTests
         byte[] received = [];
         using var handler = b.Messages.HandleInline(Type, (content, sender) => received = sender == a.Self ? content.ToArray() : []);
 
-        var result = await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[] { 1, 2, 3 }), cancellationToken: Token).AsTask());
+        var result = await cluster.Run(
+            a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[] { 1, 2, 3 }), cancellationToken: Token).AsTask());
 
         Assert.True(result.Succeeded);
         Assert.Equal([1, 2, 3], received);
@@ -81,7 +82,8 @@ public sealed class InlineHandlerTests
         using var handler = b.Messages.HandleInline<string>(static (_, _) => throw new InvalidOperationException("no such item"));
 
         var failed = await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), "tea", cancellationToken: Token).AsTask());
-        var unreadable = await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask());
+        var unreadable = await cluster.Run(
+            a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask());
 
         Assert.Equal((SendOutcome.Failed, "no such item"), (failed.Targets[0].Outcome, failed.Targets[0].Error));
         Assert.Equal(SendOutcome.Failed, unreadable.Targets[0].Outcome);

@@ -25,7 +25,9 @@ public class OverloadTests
             await release.Task;
         });
         using var requests = b.Messages.HandleRequest(Type, (_, _) => default);
-        var sends = Enumerable.Range(0, 5).Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask()).ToArray();
+        var sends = Enumerable.Range(0, 5)
+            .Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask())
+            .ToArray();
         await cluster.RunUntil(() => ran == 2 && cluster.Network.IsEmpty);
         b.Hanging = 2;
         var refused = await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
@@ -94,11 +96,14 @@ public class OverloadTests
         using var quick = b.Messages.HandleRequest(Type, static (context, _) => new(context.Payload));
         b.Hanging = slots;
         var patient = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
-        var sends = Enumerable.Range(0, waiting).SelectMany(_ => new[] { Type, Type + 1 }.Select(type => a.Messages.SendAsync(Target.All, type, MessagePayload.Empty, patient, Token).AsTask())).ToArray();
+        var sends = Enumerable.Range(0, waiting)
+            .SelectMany(_ => new[] { Type, Type + 1 }.Select(type => a.Messages.SendAsync(Target.All, type, MessagePayload.Empty, patient, Token).AsTask()))
+            .ToArray();
         await cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == sends.Length);
         Assert.Equal(slots, b.Messages.Service.RunningHandlers);
 
-        await cluster.Run(Task.WhenAll(Enumerable.Range(0, 20).Select(_ => a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token))));
+        await cluster.Run(
+            Task.WhenAll(Enumerable.Range(0, 20).Select(_ => a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token))));
 
         b.Hanging = 0;
         release.SetResult();
@@ -188,5 +193,8 @@ public class OverloadTests
     }
 
     private static Task<SendResult>[] Send(TestNode from, TestNode to, int messages) =>
-        [.. Enumerable.Range(0, messages).Select(_ => from.Messages.SendAsync(Target.Node(to.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask())];
+        [
+            .. Enumerable.Range(0, messages)
+                .Select(_ => from.Messages.SendAsync(Target.Node(to.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask()),
+        ];
 }

@@ -42,7 +42,8 @@ public sealed class RelatedHandlerTests
     public async Task Middleware_sees_the_type_whose_handler_runs()
     {
         Hear<IPayment>();
-        Receiver.Use((context, next, token) => context.Type == Receiver.NumberOf<IPayment>() ? throw new InvalidOperationException("guarded") : next(context, token));
+        Receiver.Use(
+            (context, next, token) => context.Type == Receiver.NumberOf<IPayment>() ? throw new InvalidOperationException("guarded") : next(context, token));
 
         Assert.Equal(["guarded"], await SendAsync(new Card(7)));
     }

@@ -5,7 +5,9 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Handling;
 
-/// <summary>Tests what the world's scenario of overload does not play: the refusals that stay, and the places where a message waits outside a handler's queue.</summary>
+/// <summary>
+/// Tests what the world's scenario of overload does not play: the refusals that stay, and the places where a message waits outside a handler's queue.
+/// </summary>
 [Virtual]
 public sealed class SiloOverloadTests
 {
@@ -200,7 +202,8 @@ public sealed class SiloOverloadTests
 
         var results = await _cluster.Run(Task.WhenAll(publications));
         Assert.Equal(publications.Count, quick);
-        Assert.Contains(results, static result => result.Targets[0] is { Outcome: SendOutcome.Failed, Error: { } error } && error.Contains("so far behind", StringComparison.Ordinal));
+        Assert.Contains(results, static result =>
+            result.Targets[0] is { Outcome: SendOutcome.Failed, Error: { } error } && error.Contains("so far behind", StringComparison.Ordinal));
         Assert.DoesNotContain(results, static result => result.Targets[0].Outcome == SendOutcome.Refused);
     }
 
@@ -286,7 +289,8 @@ public sealed class SiloOverloadTests
 
         Assert.All(await _cluster.Run(publishing), static result => Assert.True(result.Succeeded));
 
-        Task<PublishResult> PublishAsync(int number) => publisher.Topics.PublishAsync("t", number, new() { Timeout = TimeSpan.FromSeconds(29) }, Token).AsTask();
+        Task<PublishResult> PublishAsync(int number) =>
+            publisher.Topics.PublishAsync("t", number, new() { Timeout = TimeSpan.FromSeconds(29) }, Token).AsTask();
     }
 
     [Fact]
@@ -343,7 +347,8 @@ public sealed class SiloOverloadTests
         (client.IsClient, member.Client) = (true, client.Self);
         member.Hanging = client.Hanging = 1;
         _cluster.Publish();
-        await _cluster.Run(client.Topics.SubscribeAsync("t", (_, token) => new(Task.Delay(TimeSpan.FromSeconds(10), _cluster.Clock, token)), cancellationToken: Token));
+        await _cluster.Run(
+            client.Topics.SubscribeAsync("t", (_, token) => new(Task.Delay(TimeSpan.FromSeconds(10), _cluster.Clock, token)), cancellationToken: Token));
 
         var result = await _cluster.Run(member.Topics.PublishAsync("t", 1, new() { Timeout = TimeSpan.FromSeconds(29) }, Token).AsTask());
 

@@ -44,7 +44,9 @@ public class FullLaneTests
             Type,
             (_, _) => Interlocked.Increment(ref handled) switch { 1 => new(first.Task), slow => new(middle.Task), _ => default },
             new HandlerOptions { Ordering = MessageOrdering.BySender });
-        var sends = Enumerable.Range(0, messages).Select(_ => a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask()).ToArray();
+        var sends = Enumerable.Range(0, messages)
+            .Select(_ => a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask())
+            .ToArray();
 
         await cluster.RunUntil(() => cluster.Network.IsEmpty);
         first.SetResult();

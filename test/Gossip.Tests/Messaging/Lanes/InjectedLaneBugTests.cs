@@ -50,7 +50,9 @@ public class InjectedLaneBugTests
         var slow = a.Messages.SendAsync(Target.Node(b.Id), Type + 1, MessagePayload.Empty, cancellationToken: Token).AsTask();
         await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
         Assert.True((await cluster.Run(SendAsync(a, b, "quick"))).Succeeded);
-        await cluster.RunUntil(() => cluster.Network.IsEmpty && (a.Messages.Service.InFlight > 0 || slow.IsCompleted)); // another thread completes the task of an answered send
+
+        // Another thread completes the task of an answered send.
+        await cluster.RunUntil(() => cluster.Network.IsEmpty && (a.Messages.Service.InFlight > 0 || slow.IsCompleted));
 
         Assert.Equal(hasBug, slow.IsCompleted);
         b.Hanging = 0;

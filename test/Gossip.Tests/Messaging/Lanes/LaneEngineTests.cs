@@ -28,13 +28,19 @@ public sealed class LaneEngineTests
         foreach (var side in world.Sides)
         {
             var (arrived, handled) = (side.Other.Arrived, side.Other.Handled);
-            Assert.Equal(arrived.Distinct().Order().Where(id => side.Calls[id].Mode == MessageMode.Reliable), arrived.Where(id => side.Calls[id].Mode == MessageMode.Reliable));
+            Assert.Equal(
+                arrived.Distinct().Order().Where(id => side.Calls[id].Mode == MessageMode.Reliable),
+                arrived.Where(id => side.Calls[id].Mode == MessageMode.Reliable));
             Assert.Equal(arrived.Count, arrived.Distinct().Count());
             foreach (var call in side.Calls)
             {
                 Assert.True(call.Outcome is not null, $"Call {call.Id} has no outcome.");
-                Assert.True(call.Outcome == SendOutcome.Handled || call.Timeout != Patient || call.CancelledBy.IsCancellationRequested, $"Call {call.Id} ended as {call.Outcome}.");
-                Assert.True(call.Outcome != SendOutcome.Unreachable || !handled.Contains(call.Id), $"Call {call.Id} was handled, and is reported as unreachable.");
+                Assert.True(
+                    call.Outcome == SendOutcome.Handled || call.Timeout != Patient || call.CancelledBy.IsCancellationRequested,
+                    $"Call {call.Id} ended as {call.Outcome}.");
+                Assert.True(
+                    call.Outcome != SendOutcome.Unreachable || !handled.Contains(call.Id),
+                    $"Call {call.Id} was handled, and is reported as unreachable.");
             }
 
             Assert.True(side.Context.AreAllSlotsFree && side.Lane.IdleSince is not null);
@@ -156,9 +162,14 @@ public sealed class LaneEngineTests
         public void BeginCall()
         {
             var random = _world.Random;
-            var call = new Call(this, Calls.Count, random.Next(10) == 0 ? MessageMode.Request : MessageMode.Reliable, random.Next(20) == 0 ? TimeSpan.FromMilliseconds(40) : Patient);
+            var call = new Call(
+                this,
+                Calls.Count,
+                random.Next(10) == 0 ? MessageMode.Request : MessageMode.Reliable,
+                random.Next(20) == 0 ? TimeSpan.FromMilliseconds(40) : Patient);
             Calls.Add(call);
-            Lane.Begin(call, new LaneMessage(call.Mode, Type, MessagePayload.FromBytes(BitConverter.GetBytes(call.Id)), call.Timeout), QueueFullMode.Wait, Time);
+            Lane.Begin(
+                call, new LaneMessage(call.Mode, Type, MessagePayload.FromBytes(BitConverter.GetBytes(call.Id)), call.Timeout), QueueFullMode.Wait, Time);
             Serve();
             if (random.Next(30) == 0)
             {
@@ -187,7 +198,8 @@ public sealed class LaneEngineTests
                     case MessageKind.Receipt when AnswerFields.TryRead(reader.Bytes, out var receipt):
                         Lane.Calls.OnReceipt(receipt.Address.Sequence, receipt.Count, ended);
                         break;
-                    case MessageKind.Reply when AnswerFields.TryRead(reader.Bytes, out var reply) && Lane.Calls.TakeAnswered(reply.Address.Sequence) is { } request:
+                    case MessageKind.Reply when AnswerFields.TryRead(reader.Bytes, out var reply)
+                        && Lane.Calls.TakeAnswered(reply.Address.Sequence) is { } request:
                         ended.Add(request);
                         break;
                     default:

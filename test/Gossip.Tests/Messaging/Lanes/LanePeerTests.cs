@@ -108,7 +108,8 @@ public class LanePeerTests
         var later = cluster.Restart(earlier);
         Send(a, later, new LaneHeader { Target = earlier.Self, Lane = 5, Number = 3, Stamp = 3 });
         LaneHeader refusal = default;
-        cluster.Network.Cut = (_, _, packet) => new WireReader(packet.AsSpan(PacketHeader.Size)) is var reader && reader.Next() && LaneHeader.TryRead(reader.Bytes, out refusal);
+        cluster.Network.Cut = (_, _, packet) =>
+            new WireReader(packet.AsSpan(PacketHeader.Size)) is var reader && reader.Next() && LaneHeader.TryRead(reader.Bytes, out refusal);
 
         cluster.Network.Step();
 
@@ -125,5 +126,11 @@ public class LanePeerTests
     }
 
     private static LaneTable TableOf(TestNode node, MessagingOptions? options = null) =>
-        new(node, new(node), new Relay(node, bytesPerSecond: 0, new(), null!, null!), new MessagingCounters(), new BackgroundWorkTracker(), FlowDefaults.Resolve(options ?? new MessagingOptions(), hasOrleans: false));
+        new(
+            node,
+            new(node),
+            new Relay(node, bytesPerSecond: 0, new(), null!, null!),
+            new MessagingCounters(),
+            new BackgroundWorkTracker(),
+            FlowDefaults.Resolve(options ?? new MessagingOptions(), hasOrleans: false));
 }

@@ -18,7 +18,8 @@ public sealed class LegacyReceiverTests
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly MessagingCluster _cluster = MessagingCluster.Of(2, options: new MessagingOptions { HandlerBytes = HandlerBytes, MaxMessageBytes = HandlerBytes }, hasLanes: false);
+    private readonly MessagingCluster _cluster = MessagingCluster.Of(
+        2, options: new MessagingOptions { HandlerBytes = HandlerBytes, MaxMessageBytes = HandlerBytes }, hasLanes: false);
     private readonly ConcurrentQueue<ulong> _handled = [];
     private readonly ConcurrentQueue<(ulong Sequence, SendOutcome Outcome, string? Error)> _receipts = [];
 
@@ -198,7 +199,8 @@ public sealed class LegacyReceiverTests
     {
         var sender = _cluster.Nodes[0];
         var body = Envelope.EncodeBody(MessageMode.Reliable, type, MessagePayload.FromBytes(new byte[size]), DateTimeOffset.UnixEpoch, headers: null, Timeout);
-        Assert.True(new EnvelopeTransmitter(sender).TrySendFrame(Receiver.LocalEndpoint, new DeliveryAddress(Receiver.Self, sequence, sequence - oldest), body.Span));
+        Assert.True(
+            new EnvelopeTransmitter(sender).TrySendFrame(Receiver.LocalEndpoint, new DeliveryAddress(Receiver.Self, sequence, sequence - oldest), body.Span));
         Assert.True(_cluster.Network.Step());
     }
 }

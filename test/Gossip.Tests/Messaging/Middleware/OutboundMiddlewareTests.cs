@@ -32,7 +32,8 @@ public class OutboundMiddlewareTests
         Assert.Equal(["outer Request", "inner Request", "request outer inner", "inner back", "outer back"], happened);
         happened.Clear();
         outer.Dispose();
-        var each = await cluster.Run(a.Messages.RequestEachAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).ToArrayAsync(Token).AsTask());
+        var each = await cluster.Run(
+            a.Messages.RequestEachAsync(Target.All, Type, MessagePayload.Empty, cancellationToken: Token).ToArrayAsync(Token).AsTask());
         Assert.Equal("reply", Assert.Single(each).Reply.ReadText());
         Assert.Equal(["inner Request", "request  inner", "inner back"], happened);
 
@@ -108,7 +109,8 @@ public class OutboundMiddlewareTests
         b.Hanging = 1;
         var blocking = a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token);
         await cluster.RunUntil(() => b.Messages.Service.RunningHandlers == 1);
-        await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
+        await Assert.ThrowsAsync<RequestRefusedException>(
+            () => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
         var again = AskAsync();
         await cluster.RunUntil(() => b.Messages.Service.Counters.Refused.Value >= 3);
         Assert.False(again.IsCompleted);

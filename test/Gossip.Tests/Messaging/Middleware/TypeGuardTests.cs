@@ -122,7 +122,8 @@ public sealed class TypeGuardTests
     public async Task LimitTime_covers_publications_of_an_unregistered_type()
     {
         Receiver.Messages.LimitTime(TimeSpan.FromSeconds(1));
-        await _cluster.Run(Receiver.Topics.SubscribeAsync<Note>(Topic, static (_, _, token) => new(Task.Delay(Timeout.Infinite, token)), cancellationToken: Token));
+        await _cluster.Run(
+            Receiver.Topics.SubscribeAsync<Note>(Topic, static (_, _, token) => new(Task.Delay(Timeout.Infinite, token)), cancellationToken: Token));
 
         Assert.Contains("LimitTime", await PublishAsync(new Note(1)), StringComparison.Ordinal);
     }

@@ -41,7 +41,8 @@ public sealed class LargeContextsTests
         await ExpectAsync(a.Messages.RequestAsync(b.Id, Type, oneFrame, Asking, Token));
         await ExpectAsync(a.Messages.RequestAsync(b.Id, Type, inParts, Asking, Token));
 
-        static void Encrypt(GossipOptions options) => options.EncryptionKeys.Add(Convert.ToBase64String([.. Enumerable.Range(1, 32).Select(static i => (byte)i)]));
+        static void Encrypt(GossipOptions options) =>
+            options.EncryptionKeys.Add(Convert.ToBase64String([.. Enumerable.Range(1, 32).Select(static i => (byte)i)]));
     }
 
     [Fact]
@@ -91,7 +92,8 @@ public sealed class LargeContextsTests
             await AssertOnlyRefusalAsync(oldClient, Target.Clients, options);
         }
 
-        await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.RunAsync(cluster["a"].Messages.RequestAsync(old.Id, Type, MessagePayload.Empty, Asking, Token), Token));
+        await Assert.ThrowsAsync<RequestRefusedException>(
+            () => cluster.RunAsync(cluster["a"].Messages.RequestAsync(old.Id, Type, MessagePayload.Empty, Asking, Token), Token));
 
         async Task AssertOnlyRefusalAsync(GossipNode refused, Target target, SendOptions options)
         {

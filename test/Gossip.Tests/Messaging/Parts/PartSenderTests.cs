@@ -56,7 +56,8 @@ public class PartSenderTests
         var timeout = TimeSpan.FromMilliseconds(milliseconds);
         cluster.Network.Cut = (_, _, _) => true;
 
-        var result = await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[Large]), new SendOptions { Timeout = timeout }, Token).AsTask());
+        var result = await cluster.Run(
+            a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[Large]), new SendOptions { Timeout = timeout }, Token).AsTask());
 
         Assert.Equal(SendOutcome.TimedOut, Assert.Single(result.Targets).Outcome);
         Assert.InRange(cluster.Clock.GetElapsedTime(0), timeout, timeout + TimeSpan.FromMilliseconds(5));
@@ -121,7 +122,9 @@ public class PartSenderTests
         Assert.Contains(option, error.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<MessageTooLargeException>(() => a.Messages.RequestAsync(b.Id, Type, tooLarge, cancellationToken: Token));
         var bestEffort = await Assert.ThrowsAsync<MessageTooLargeException>(() =>
-            a.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[Large]), new SendOptions { Delivery = Delivery.BestEffort }, Token).AsTask());
+            a.Messages
+                .SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[Large]), new SendOptions { Delivery = Delivery.BestEffort }, Token)
+                .AsTask());
         Assert.Contains("reliably", bestEffort.Message, StringComparison.Ordinal);
         Assert.Equal(0, cluster.Network.Frames);
     }
@@ -150,7 +153,8 @@ public class PartSenderTests
     public async Task Parts_of_a_message_without_a_handler_are_not_kept()
     {
         var cluster = MessagingCluster.Of(2);
-        var result = await cluster.Run(cluster.Nodes[0].Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[Large]), Patient, Token).AsTask());
+        var result = await cluster.Run(
+            cluster.Nodes[0].Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[Large]), Patient, Token).AsTask());
 
         Assert.Equal(SendOutcome.NoHandler, Assert.Single(result.Targets).Outcome);
         Assert.Equal(0, cluster.Nodes[1].Messages.Service.PartBytes);
@@ -164,7 +168,9 @@ public class PartSenderTests
         var clock = new TestClock();
         var asked = 0;
         var sender = new PartSender(
-            (_, _, _, _, _) => Task.FromResult((GoldenPackets.A, new Answer(Interlocked.Increment(ref asked) <= failures ? SendOutcome.Unreachable : SendOutcome.Handled))), clock);
+            (_, _, _, _, _) =>
+                Task.FromResult((GoldenPackets.A, new Answer(Interlocked.Increment(ref asked) <= failures ? SendOutcome.Unreachable : SendOutcome.Handled))),
+            clock);
         var payload = MessagePayload.FromBytes(new byte[Large]);
         var sending = sender.SendAsync(GoldenPackets.A, sender.CreatePartList(payload), payload.Encoded, TimeSpan.FromMinutes(1), Token);
         while (!sending.IsCompleted)
@@ -207,7 +213,10 @@ public class PartSenderTests
 
         Assert.Equal(3L * PartFormat.PartSize, store.Bytes);
         Assert.Equal(Answer.Refused(Refusal.Overloaded), Assert.Throws<AnswerException>(() => store.OnPart(Part(id: 9, index: 0))).Answer);
-        Assert.Contains("MessagingOptions.HandlerBytes allows 3145728 bytes", Assert.Throws<AnswerException>(() => store.OnPart(Part(id: 0, index: 9))).Answer.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "MessagingOptions.HandlerBytes allows 3145728 bytes",
+            Assert.Throws<AnswerException>(() => store.OnPart(Part(id: 0, index: 9))).Answer.Error,
+            StringComparison.Ordinal);
         Assert.False(store.TryReassemble(GoldenPackets.A, new PartList(2, 1), [], out _)); // its part is not the first
         Assert.False(store.TryReassemble(GoldenPackets.B, new PartList(0, 1), [], out _)); // another's
 
@@ -225,7 +234,8 @@ public class PartSenderTests
         // Each sender sends again what was refused; all begin at once, and together they have twice as many parts as there is room for.
         const int Senders = 4;
         const int Parts = 8;
-        var store = new PartStore(new SizeLimit(Large, nameof(MessagingOptions.MaxMessageBytes)), capacity: Senders * Parts / 2 * PartFormat.PartSize, new TestClock());
+        var store =
+            new PartStore(new SizeLimit(Large, nameof(MessagingOptions.MaxMessageBytes)), capacity: Senders * Parts / 2 * PartFormat.PartSize, new TestClock());
         var missing = Enumerable.Range(0, Senders).ToDictionary(static sender => (ulong)sender + 1, static _ => new Queue<int>(Enumerable.Range(0, Parts)));
         for (var rounds = 0; missing.Count > 0; rounds++)
         {

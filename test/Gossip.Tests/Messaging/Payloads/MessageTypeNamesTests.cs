@@ -37,7 +37,10 @@ public sealed class MessageTypeNamesTests
     {
         MessageTypeNumber.FromName("type63751");
 
-        Assert.Contains("'type63751' and 'type64385'", Assert.Throws<MessageTypeException>(() => MessageTypeNumber.FromName("type64385")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'type63751' and 'type64385'",
+            Assert.Throws<MessageTypeException>(() => MessageTypeNumber.FromName("type64385")).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,7 +42,8 @@ public sealed class PayloadCompressionTests
             });
             sizes.Clear();
             var options = new SendOptions { Delivery = delivery };
-            var result = await cluster.Run(a.Messages.SendAsync(toAll ? Target.All : Target.Node(b.Id), Type, MessagePayload.FromText(Text), options, Token).AsTask());
+            var result = await cluster.Run(
+                a.Messages.SendAsync(toAll ? Target.All : Target.Node(b.Id), Type, MessagePayload.FromText(Text), options, Token).AsTask());
             await cluster.RunUntil(() => received is not null);
             Assert.True(result.Succeeded);
             Assert.Equal(Text, received);
@@ -55,7 +56,8 @@ public sealed class PayloadCompressionTests
     {
         var (cluster, sizes) = Cluster(2, SnappyCompressor.Default);
         using var handler = cluster.Nodes[1].Messages.HandleRequest(Type, (context, _) => new(MessagePayload.FromText(context.ReadText() + "!")));
-        var reply = await cluster.Run(cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, MessagePayload.FromText(Text), cancellationToken: Token));
+        var reply = await cluster.Run(
+            cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, MessagePayload.FromText(Text), cancellationToken: Token));
         Assert.Equal(Text + "!", reply.ReadText());
         Assert.Equal(PayloadKind.Text, reply.Kind);
         Assert.InRange(sizes.Max(), 1, Large / 4);
@@ -71,11 +73,15 @@ public sealed class PayloadCompressionTests
         var payload = new byte[3 * GossipMessaging.MaxMessageSize];
         new Random(5).NextBytes(payload.AsSpan(0, isHard ? payload.Length / 2 : 0)); // the other half becomes almost nothing
         using var handler = cluster.Nodes[1].Messages.HandleRequest(Type, (context, _) => new(context.Payload));
-        using var messages = cluster.Nodes[1].Messages.Handle(Type, (context, _) => context.ReadBytes().Span.SequenceEqual(payload) ? default : throw new InvalidOperationException("Other bytes."));
+        using var messages = cluster.Nodes[1].Messages.Handle(
+            Type,
+            (context, _) => context.ReadBytes().Span.SequenceEqual(payload) ? default : throw new InvalidOperationException("Other bytes."));
         var options = new RequestOptions { Timeout = TimeSpan.FromMinutes(1) };
         var reply = await cluster.Run(cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, MessagePayload.FromBytes(payload), options, Token));
         Assert.True(reply.ReadBytes().Span.SequenceEqual(payload));
-        Assert.True((await cluster.Run(cluster.Nodes[0].Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(payload), new SendOptions { Timeout = TimeSpan.FromMinutes(1) }, Token).AsTask())).Succeeded);
+        var sending = cluster.Nodes[0].Messages.SendAsync(
+            Target.All, Type, MessagePayload.FromBytes(payload), new SendOptions { Timeout = TimeSpan.FromMinutes(1) }, Token);
+        Assert.True((await cluster.Run(sending.AsTask())).Succeeded);
         Assert.InRange(sizes.Sum(size => (long)size), isHard ? 3L * payload.Length / 2 : 1, isHard ? 2L * payload.Length : payload.Length / 10);
     }
 
@@ -91,7 +97,8 @@ public sealed class PayloadCompressionTests
             received = context.ReadText();
             return default;
         });
-        await cluster.Run(a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText(Text), new SendOptions { Delivery = Delivery.BestEffort }, Token).AsTask());
+        await cluster.Run(
+            a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText(Text), new SendOptions { Delivery = Delivery.BestEffort }, Token).AsTask());
         await cluster.RunUntil(() => received is not null);
         Assert.Equal(Text, received);
         Assert.Equal(1, a.Broadcasted);
@@ -119,11 +126,14 @@ public sealed class PayloadCompressionTests
         async Task SendAsync(byte[] payload, SendOptions? options = null)
         {
             sizes.Clear();
-            Assert.True((await cluster.Run(cluster.Nodes[0].Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(payload), options, Token).AsTask())).Succeeded);
+            Assert.True((await cluster.Run(
+                cluster.Nodes[0].Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(payload), options, Token).AsTask())).Succeeded);
         }
     }
 
-    /// <summary>a and b have Snappy, and c does not. No node sends c a payload that it cannot read, and a message to several nodes uses a compression that all know.</summary>
+    /// <summary>
+    /// a and b have Snappy, and c does not. No node sends c a payload that it cannot read, and a message to several nodes uses a compression that all know.
+    /// </summary>
     [Fact]
     public async Task Receiver_gets_only_compressions_that_it_supports()
     {
@@ -169,9 +179,19 @@ public sealed class PayloadCompressionTests
         var good = compression.CompressForAll(MessagePayload.FromBytes(new byte[4096]));
         Assert.Equal(1, good.CompressorId);
         Assert.Null(await SendAsync(good));
-        Assert.Contains("4097 bytes, but the receiver's MessagingOptions.MaxInflatedSize allows 4096", await SendAsync(compression.CompressForAll(MessagePayload.FromBytes(new byte[4097]))), StringComparison.Ordinal);
+        Assert.Contains(
+            "4097 bytes, but the receiver's MessagingOptions.MaxInflatedSize allows 4096",
+            await SendAsync(compression.CompressForAll(MessagePayload.FromBytes(new byte[4097]))),
+            StringComparison.Ordinal);
         Assert.Contains("2147483647 bytes", await SendAsync(WithSize(good, int.MaxValue)), StringComparison.Ordinal);
-        foreach (var wrong in new[] { WithSize(good, 4095), WithSize(good, 0), WithSize(good, -1), good.WithBytes(1, new byte[3]), good.WithBytes(1, new byte[] { 1, 0, 0, 0 }) })
+        foreach (var wrong in new[]
+        {
+            WithSize(good, 4095),
+            WithSize(good, 0),
+            WithSize(good, -1),
+            good.WithBytes(1, new byte[3]),
+            good.WithBytes(1, new byte[] { 1, 0, 0, 0 }),
+        })
         {
             Assert.Equal(Refusal.Malformed, await SendAsync(wrong));
         }
@@ -227,11 +247,13 @@ public sealed class PayloadCompressionTests
     {
         var (cluster, sizes) = Cluster(2, new Nothing(64, throws: true), BrotliCompressor.Default);
         using var handler = cluster.Nodes[1].Messages.HandleRequest(Type, (context, _) => new(context.Payload));
-        var reply = await cluster.Run(cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, MessagePayload.FromText(Text), cancellationToken: Token));
+        var reply = await cluster.Run(
+            cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, MessagePayload.FromText(Text), cancellationToken: Token));
         Assert.Equal(Text, reply.ReadText());
         Assert.True(sizes.Max() > Large);
         var broken = new MessagePayload(PayloadKind.Text, new byte[] { 100, 0, 0, 0, 1 }, compressorId: 64);
-        var error = await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.Run(cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, broken, cancellationToken: Token)));
+        var error = await Assert.ThrowsAsync<RequestRefusedException>(
+            () => cluster.Run(cluster.Nodes[0].Messages.RequestAsync(cluster.Nodes[1].Id, Type, broken, cancellationToken: Token)));
         Assert.Contains(Refusal.Malformed, error.Message, StringComparison.Ordinal);
     }
 
@@ -285,7 +307,8 @@ public sealed class PayloadCompressionTests
         var reader = new Gossip.Wire.WireReader(packet.AsSpan(Gossip.Wire.PacketHeader.Size));
         while (reader.Next())
         {
-            if (reader.Field == (int)Gossip.Wire.MessageKind.Envelope && Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, sequence: 1, created: 0, out var envelope))
+            if (reader.Field == (int)Gossip.Wire.MessageKind.Envelope
+                && Envelope.TryReadShort(reader.Bytes, MessageMode.Reliable, sequence: 1, created: 0, out var envelope))
             {
                 return envelope.Compression;
             }

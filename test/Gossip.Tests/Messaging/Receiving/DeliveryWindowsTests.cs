@@ -28,7 +28,9 @@ public class DeliveryWindowsTests
         var windows = new DeliveryWindows(_counters, capacity: 2);
         var (b, c) = (new NodeInstance(new NodeId(2), 1), new NodeInstance(new NodeId(3), 1));
 
-        Assert.Equal([true, true, false, true, false, true], new[] { A, b, A, c, A, b }.Select(sender => windows.TryAdmit(sender, SequenceSpace.Frame, 1)).ToArray());
+        Assert.Equal(
+            [true, true, false, true, false, true],
+            new[] { A, b, A, c, A, b }.Select(sender => windows.TryAdmit(sender, SequenceSpace.Frame, 1)).ToArray());
     }
 
     [Fact]

@@ -35,7 +35,10 @@ public sealed class MessageReplyTests
         var error = await Assert.ThrowsAsync<PayloadException>(() => cluster.Run(a.Messages.RequestAsync<Order, BoolValue>(b.Id, order, Token)));
         var gathered = Assert.Single(await cluster.Run(a.Messages.RequestEachAsync<Order, BoolValue>(Target.All, order, Token).ToListAsync(Token).AsTask()));
 
-        Assert.StartsWith($"The reply is {typeof(Duration)} (message type 210), but {typeof(BoolValue)} (message type 211) was", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"The reply is {typeof(Duration)} (message type 210), but {typeof(BoolValue)} (message type 211) was",
+            error.Message,
+            StringComparison.Ordinal);
         Assert.Equal(error.Message, Assert.IsType<PayloadException>(gathered.Error).Message);
         Assert.Equal(1, (await cluster.Run(a.Messages.RequestAsync<Order, Duration>(b.Id, order, Token))).Seconds);
     }

@@ -45,7 +45,8 @@ public class GatheringTests
         var a = cluster.Nodes[0];
         cluster.Nodes[1].Messages.HandleRequest<Order, Receipt>((order, _, _) => new(new Receipt(order.Number, 1)));
         cluster.Nodes[2].Messages.HandleRequest(200, (_, _) => new(MessagePayload.FromText("no receipt")));
-        var all = await cluster.Run(a.Messages.RequestEachAsync<Order, Receipt>(Target.All, new Order(7, "tea"), cancellationToken: Token).ToListAsync(Token).AsTask());
+        var all = await cluster.Run(
+            a.Messages.RequestEachAsync<Order, Receipt>(Target.All, new Order(7, "tea"), cancellationToken: Token).ToListAsync(Token).AsTask());
         Assert.Equal(new Receipt(7, 1), all.Single(each => each.Succeeded).Reply);
         Assert.IsType<PayloadException>(all.Single(each => !each.Succeeded).Error);
     }
@@ -84,7 +85,8 @@ public class GatheringTests
     {
         var cluster = MessagingCluster.Of(2);
         var a = cluster.Nodes[0];
-        Assert.Empty(await cluster.Run(a.Messages.RequestEachAsync(Target.Tag("none"), Type, MessagePayload.Empty, cancellationToken: Token).ToListAsync(Token).AsTask()));
+        Assert.Empty(await cluster.Run(
+            a.Messages.RequestEachAsync(Target.Tag("none"), Type, MessagePayload.Empty, cancellationToken: Token).ToListAsync(Token).AsTask()));
         var unknown = Assert.Single(await cluster.Run(
             a.Messages.RequestEachAsync(Target.Node(new NodeId(99)), Type, MessagePayload.Empty, cancellationToken: Token).ToListAsync(Token).AsTask()));
         Assert.IsType<MemberUnreachableException>(unknown.Error);

@@ -70,7 +70,8 @@ public class MessageSenderTests
         await cluster.RunUntil(() => sizes.Count == 3);
         Assert.Equal([10, 11, 1200], sizes.Order());
 
-        Task<SendResult> Send(int size) => cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[size]), BestEffort, Token).AsTask());
+        Task<SendResult> Send(int size) =>
+            cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[size]), BestEffort, Token).AsTask());
     }
 
     [Fact]
@@ -112,7 +113,8 @@ public class MessageSenderTests
         Assert.Equal(0, a.Messages.Service.InFlight);
 
         async Task<TargetResult> Send() =>
-            Assert.Single((await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask())).Targets);
+            Assert.Single((await cluster.Run(
+                a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask())).Targets);
     }
 
     [Fact]
@@ -195,7 +197,8 @@ public class MessageSenderTests
         });
         var result = await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask());
         Assert.Equal(new TargetResult(b.Self, SendOutcome.Refused, "generation"), Assert.Single(result.Targets));
-        await Assert.ThrowsAsync<RequestRefusedException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
+        await Assert.ThrowsAsync<RequestRefusedException>(
+            () => cluster.Run(a.Messages.RequestAsync(b.Id, Type, MessagePayload.Empty, cancellationToken: Token)));
         await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), BestEffort, Token);
         while (cluster.Network.Step())
         {
@@ -217,7 +220,8 @@ public class MessageSenderTests
         });
         for (var i = 1; i <= 3; i++)
         {
-            Assert.True((await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask())).Succeeded);
+            Assert.True((await cluster.Run(
+                a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask())).Succeeded);
             Assert.Equal(i, handled);
             b.State = MemberState.Dead;
             cluster.Publish();
@@ -255,7 +259,11 @@ public class MessageSenderTests
         var squeezed = new MessagePayload(PayloadKind.Json, new byte[5], compressorId: 99);
         result = await cluster.Run(a.Messages.SendAsync(Target.All, Type, squeezed, cancellationToken: Token).AsTask());
         Assert.StartsWith("unknown compression 99: add it", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
-        Assert.Contains("99", (await Assert.ThrowsAsync<UnknownEncodingException>(() => cluster.Run(a.Messages.RequestAsync(b.Id, Type, squeezed, cancellationToken: Token)))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "99",
+            (await Assert.ThrowsAsync<UnknownEncodingException>(
+                () => cluster.Run(a.Messages.RequestAsync(b.Id, Type, squeezed, cancellationToken: Token)))).Message,
+            StringComparison.Ordinal);
         Assert.True(b.Messages.Service.Counters.Refused.Value >= 2);
     }
 
@@ -265,7 +273,8 @@ public class MessageSenderTests
         var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.Handle(Type, (_, _) => default);
-        await Assert.ThrowsAsync<MessageTooLargeException>(() => Send(new byte[GossipMessaging.MaxMessageSize + 1], new SendOptions { Delivery = Delivery.BestEffort }));
+        await Assert.ThrowsAsync<MessageTooLargeException>(
+            () => Send(new byte[GossipMessaging.MaxMessageSize + 1], new SendOptions { Delivery = Delivery.BestEffort }));
         await Assert.ThrowsAsync<MessageTooLargeException>(() => Send(new byte[new MessagingOptions().MaxMessageBytes + 1], new SendOptions()));
         await Assert.ThrowsAsync<MessageTooLargeException>(() => Send([], new SendOptions { Headers = Headers(33, 1) }));
         await Assert.ThrowsAsync<MessageTooLargeException>(() => Send([], new SendOptions { Headers = Headers(1, 4096) }));
@@ -307,7 +316,10 @@ public class MessageSenderTests
             return default;
         });
         var sends = Enumerable.Range(0, 3000)
-            .Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), new SendOptions { Timeout = TimeSpan.FromMinutes(1) }, Token).AsTask())
+            .Select(_ =>
+                a.Messages
+                    .SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), new SendOptions { Timeout = TimeSpan.FromMinutes(1) }, Token)
+                    .AsTask())
             .ToArray();
         Assert.Equal(DeliveryWindows.Size, cluster.Network.Frames);
         var results = await cluster.Run(Task.WhenAll(sends));
@@ -321,7 +333,12 @@ public class MessageSenderTests
         var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = 2 }, hasLanes: HasLanes);
         var a = cluster.Nodes[0];
         cluster.Network.Faults = new Faults { Drop = 1 };
-        var sends = Enumerable.Range(0, 3).Select(_ => a.Messages.SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), new SendOptions { WhenFull = QueueFullMode.Fail }, Token).AsTask()).ToArray();
+        var sends = Enumerable.Range(0, 3)
+            .Select(_ =>
+                a.Messages
+                    .SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), new SendOptions { WhenFull = QueueFullMode.Fail }, Token)
+                    .AsTask())
+            .ToArray();
         Assert.Equal(SendOutcome.Refused, Assert.Single((await sends[2]).Targets).Outcome);
         await cluster.Run(Task.WhenAll(sends));
         Assert.Equal(0, a.Messages.Service.InFlight);
@@ -336,7 +353,8 @@ public class MessageSenderTests
         a.HasDeafClients = true;
         var options = new SendOptions { FailsFast = true };
         var sends = Enumerable.Range(1000, Clients)
-            .Select(number => a.Messages.SendAsync(Target.Node(new NodeId((UInt128)(uint)number)), Type, MessagePayload.FromBytes(new byte[1]), options, Token).AsTask())
+            .Select(number =>
+                a.Messages.SendAsync(Target.Node(new NodeId((UInt128)(uint)number)), Type, MessagePayload.FromBytes(new byte[1]), options, Token).AsTask())
             .ToArray();
         Assert.All(await cluster.Run(Task.WhenAll(sends)), result => Assert.Equal(SendOutcome.Unreachable, Assert.Single(result.Targets).Outcome));
     }

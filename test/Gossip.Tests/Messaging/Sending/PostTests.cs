@@ -83,7 +83,9 @@ public class PostTests
         using var handler = b.Messages.HandleInline(Type, (_, _) => Interlocked.Increment(ref handled));
         a.Gathers = true;
         cluster.Network.Faults = new Faults { Drop = 1 };
-        var patient = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromHours(1) }, Token).AsTask(); // keeps the frames
+
+        // Keeps the frames.
+        var patient = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromHours(1) }, Token).AsTask();
         Assert.Equal(messages, PostUntilRefused(a, b));
 
         await cluster.RunUntil(() => a.Messages.Service.InFlight == 1);

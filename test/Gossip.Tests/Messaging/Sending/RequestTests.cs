@@ -60,7 +60,8 @@ public class RequestTests
         await Fails<RequestTimeoutException>();
         cluster.Network.Faults = new Faults { Fail = 1 };
         await Fails<MemberUnreachableException>();
-        await Assert.ThrowsAsync<MemberUnreachableException>(() => a.Messages.RequestAsync(new NodeId(999), Type, MessagePayload.Empty, cancellationToken: Token));
+        await Assert.ThrowsAsync<MemberUnreachableException>(
+            () => a.Messages.RequestAsync(new NodeId(999), Type, MessagePayload.Empty, cancellationToken: Token));
         await Assert.ThrowsAsync<MemberUnreachableException>(() => a.Messages.RequestAsync(a.Id, Type, MessagePayload.Empty, cancellationToken: Token));
 
         cluster.Network.Faults = new Faults { Drop = 1 };
@@ -75,7 +76,8 @@ public class RequestTests
     }
 
     /// <summary>
-    /// The handler's token fires when the requester's time is over, so its exception and the requester's timeout race. A sample saw an error of the handler where most runs saw a timeout.
+    /// The handler's token fires when the requester's time is over, so its exception and the requester's timeout race.
+    /// A sample saw an error of the handler where most runs saw a timeout.
     /// </summary>
     [Theory]
     [InlineData(true, 0)]

@@ -141,7 +141,8 @@ public class SharedFrameTests
     {
         const int Bad = Messages / 2;
         var (cluster, a, b) = Pair();
-        using var handler = b.Messages.Handle(Type, (context, _) => Number(context) == Bad ? throw new InvalidOperationException("no stock") : default, InOrder);
+        using var handler = b.Messages.Handle(
+            Type, (context, _) => Number(context) == Bad ? throw new InvalidOperationException("no stock") : default, InOrder);
         var results = await cluster.Run(Task.WhenAll(Send(a, b)));
 
         Assert.Equal(new TargetResult(b.Self, SendOutcome.Failed, "no stock"), Assert.Single(results[Bad].Targets));

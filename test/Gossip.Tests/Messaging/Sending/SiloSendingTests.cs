@@ -38,9 +38,12 @@ public sealed class SiloSendingTests
             return default;
         }));
 
-        Assert.True((await SendAsync(Target.All, new(new PayloadBundle(MessagePayload.FromValue(7), new byte[5], default) { MayNeedOrleans = true }))).Succeeded);
+        Assert.True(
+            (await SendAsync(Target.All, new(new PayloadBundle(MessagePayload.FromValue(7), new byte[5], default) { MayNeedOrleans = true }))).Succeeded);
 
-        Assert.Equal([(PayloadKind.MessagePack, false), (PayloadKind.Orleans, false), (PayloadKind.MessagePack, true)], got[1..].Select(static each => (each.Kind, each.Bundle is not null)));
+        Assert.Equal(
+            [(PayloadKind.MessagePack, false), (PayloadKind.Orleans, false), (PayloadKind.MessagePack, true)],
+            got[1..].Select(static each => (each.Kind, each.Bundle is not null)));
     }
 
     [Fact]
@@ -73,7 +76,9 @@ public sealed class SiloSendingTests
             await _cluster.Run(Sender.RequestAsync(target, Type, MessagePayload.Empty, cancellationToken: Token));
         }
 
-        Assert.True(await _cluster.Run(Sender.RequestEachAsync(Target.All, Type, default, cancellationToken: Token).ToListAsync(Token).AsTask()) is [{ Succeeded: true }]);
+        Assert.True(
+            await _cluster.Run(Sender.RequestEachAsync(Target.All, Type, default, cancellationToken: Token).ToListAsync(Token).AsTask())
+                is [{ Succeeded: true }]);
         Assert.Equal(SendOutcome.Refused, (await SendAsync(Target.Node(_cluster.Nodes[1].Id))).Targets[0].Outcome);
     }
 

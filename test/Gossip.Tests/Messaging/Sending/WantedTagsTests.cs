@@ -29,7 +29,9 @@ public sealed class WantedTagsTests
             var send = Assert.Throws<GossipSendException>(result.EnsureHandled);
             var request = await Assert.ThrowsAsync<MemberUnreachableException>(() => cluster[0].Messages.RequestAsync<string, string>(target, "hello", Token));
 
-            Assert.All([send.Message, request.Message], static text => Assert.Contains("tag 'Web'. The known tags are 'web', 'api'.", text, StringComparison.Ordinal));
+            Assert.All(
+                [send.Message, request.Message],
+                static text => Assert.Contains("tag 'Web'. The known tags are 'web', 'api'.", text, StringComparison.Ordinal));
         }
     }
 

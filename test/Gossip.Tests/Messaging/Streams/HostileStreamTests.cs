@@ -28,25 +28,27 @@ public sealed class HostileStreamTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void Mutated_stream_opens_are_read_within_the_limits() => Fuzz.Run("stream open", Bodies(MessageKind.StreamOpen), TextOverhead, TextFactor, static input =>
-    {
-        if (StreamOpen.TryRead(input, out var open))
+    public void Mutated_stream_opens_are_read_within_the_limits() =>
+        Fuzz.Run("stream open", Bodies(MessageKind.StreamOpen), TextOverhead, TextFactor, static input =>
         {
-            Assert.True(open.Headers.Read().Count <= MessageLimits.MaxHeaders);
-            Assert.InRange(open.Type, 0, MessageTypeNumber.Max);
-            Assert.True(open.Window >= 0 && open.Address.Sequence != 0);
-        }
-    });
+            if (StreamOpen.TryRead(input, out var open))
+            {
+                Assert.True(open.Headers.Read().Count <= MessageLimits.MaxHeaders);
+                Assert.InRange(open.Type, 0, MessageTypeNumber.Max);
+                Assert.True(open.Window >= 0 && open.Address.Sequence != 0);
+            }
+        });
 
     [Fact]
-    public void Mutated_stream_answers_are_read_within_the_limits() => Fuzz.Run("stream answer", Bodies(MessageKind.StreamAnswer), TextOverhead, TextFactor, static input =>
-    {
-        if (StreamAnswer.TryRead(input, out var answer))
+    public void Mutated_stream_answers_are_read_within_the_limits() =>
+        Fuzz.Run("stream answer", Bodies(MessageKind.StreamAnswer), TextOverhead, TextFactor, static input =>
         {
-            Assert.True(Enum.IsDefined(answer.Verdict));
-            Assert.True(answer.Reason.Length <= MessageLimits.MaxErrorBytes && answer.Window >= 0);
-        }
-    });
+            if (StreamAnswer.TryRead(input, out var answer))
+            {
+                Assert.True(Enum.IsDefined(answer.Verdict));
+                Assert.True(answer.Reason.Length <= MessageLimits.MaxErrorBytes && answer.Window >= 0);
+            }
+        });
 
     [Fact]
     public void Mutated_stream_frames_are_read_within_the_limits() => Fuzz.Run(
@@ -191,9 +193,12 @@ public sealed class HostileStreamTests
         var formerLife = b.Instance with { Generation = b.Instance.Generation - 1 };
         Send(a, b, packet => Copy(packet, StreamPacket.WriteOpen(Header(a), new DeliveryAddress(formerLife, 78), Type, 1000, 0, null)));
         Send(a, b, packet => Copy(packet, StreamPacket.WriteOpen(Header(a), new DeliveryAddress(b.Instance, 79), Type, 1000, compression: 200, null)));
-        Send(a, b, packet => StreamPacket.WriteAnswer(packet, Header(a), new DeliveryAddress(b.Instance, 80), StreamVerdict.Accepted, 1000)); // to what was not asked
 
-        await Awaiting.UntilAsync(() => Volatile.Read(ref runs) > 0 && b.Streams.Service.Counters is { Refused.Value: 2 } counters && counters.Dropped.Value >= dropped + 11);
+        // To what was not asked.
+        Send(a, b, packet => StreamPacket.WriteAnswer(packet, Header(a), new DeliveryAddress(b.Instance, 80), StreamVerdict.Accepted, 1000));
+
+        await Awaiting.UntilAsync(
+            () => Volatile.Read(ref runs) > 0 && b.Streams.Service.Counters is { Refused.Value: 2 } counters && counters.Dropped.Value >= dropped + 11);
         Assert.Equal((1, 1), (runs, b.Streams.Count));
         await GossipStreamTests.WriteAsync(stream, [1]);
         end.SetResult();

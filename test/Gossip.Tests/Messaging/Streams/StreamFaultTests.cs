@@ -281,7 +281,9 @@ public sealed class StreamFaultTests : IAsyncDisposable
         await Awaiting.UntilAsync(() => a.Streams.Service.TrackedEntryCount == 0);
     }
 
-    /// <summary>Opens a stream from the first node to the last, and shows both its ends. The handler ends by <see cref="EndAsync"/> and <see cref="NothingLeftAsync"/>.</summary>
+    /// <summary>
+    /// Opens a stream from the first node to the last, and shows both its ends. The handler ends by <see cref="EndAsync"/> and <see cref="NothingLeftAsync"/>.
+    /// </summary>
     private Task<(GossipStream Opened, GossipStream Accepted)> OpenAsync(LocalCluster cluster) => OpenAsync(cluster.Pair().A, cluster.Pair().B);
 
     private async Task<(GossipStream Opened, GossipStream Accepted)> OpenAsync(GossipNode from, GossipNode to)

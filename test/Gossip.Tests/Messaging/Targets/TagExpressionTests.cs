@@ -123,7 +123,8 @@ public class TagExpressionTests
     [Fact]
     public void Targets_select_by_expression_and_by_all_metadata_filters()
     {
-        var view = View(Member('a', ["web"]), Member('b', ["web", "canary"]), Member('c', ["admin", "canary"]), Member('d', []) with { Metadata = OneNodeMetadata() });
+        var view =
+            View(Member('a', ["web"]), Member('b', ["web", "canary"]), Member('c', ["admin", "canary"]), Member('d', []) with { Metadata = OneNodeMetadata() });
         Assert.Equal("ac", Names(Target.Matching("web & !canary | admin"), view));
         Assert.Equal("d", Names(Target.Matching(MetadataFilter.Exists("dc"), MetadataFilter.IsEqual("cores", "8")), view));
         Assert.Equal("", Names(Target.Matching(MetadataFilter.Exists("dc"), MetadataFilter.IsEqual("cores", "9")), view));
@@ -148,7 +149,8 @@ public class TagExpressionTests
     [Fact]
     public void RoundRobin_prefers_alive_over_suspected_and_skips_dead_members()
     {
-        var (well, sick, gone) = (Member('a', ["w"]), Member('b', ["w"]) with { State = MemberState.Suspect }, Member('c', ["w"]) with { State = MemberState.Dead });
+        var (well, sick, gone) =
+            (Member('a', ["w"]), Member('b', ["w"]) with { State = MemberState.Suspect }, Member('c', ["w"]) with { State = MemberState.Dead });
         var next = Target.RoundRobin(Target.Tag("w"));
         Assert.Equal("aaa", string.Concat(Enumerable.Range(0, 3).Select(_ => Names(next, View(well, sick, gone)))));
         Assert.Equal("b", Names(next, View(sick, gone)));

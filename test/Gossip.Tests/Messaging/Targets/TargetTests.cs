@@ -112,6 +112,8 @@ public class TargetTests
         b.Messages.Service.OnBroadcast(new NodeInstance(new NodeId(999), 1), broadcast);
         b.Messages.Service.OnBroadcast(b.Self, broadcast);
         b.Messages.Service.OnBroadcast(a.Self, [0xff]);
-        Assert.Equal((1, 1, 3), (b.Messages.Service.Counters.Received.Value, b.Messages.Service.Counters.Duplicates.Value, b.Messages.Service.Counters.Dropped.Value));
+        Assert.Equal(
+            (1, 1, 3),
+            (b.Messages.Service.Counters.Received.Value, b.Messages.Service.Counters.Duplicates.Value, b.Messages.Service.Counters.Dropped.Value));
     }
 }

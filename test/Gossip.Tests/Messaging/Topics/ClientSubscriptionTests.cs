@@ -83,7 +83,9 @@ public sealed class ClientSubscriptionTests
     [Fact]
     public async Task Refused_subscription_of_a_client_names_the_limit_of_the_member()
     {
-        var own = await _cluster.Run(Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => _member.Topics.SubscribeAsync($"own.{i}", static (_, _) => default, cancellationToken: Token))));
+        var own = await _cluster.Run(Task.WhenAll(
+            Enumerable.Range(0, GossipTopics.MaxSubscriptions)
+                .Select(i => _member.Topics.SubscribeAsync($"own.{i}", static (_, _) => default, cancellationToken: Token))));
         var error = await Assert.ThrowsAsync<SubscribeException>(() => SubscribeAsync("a", seconds: 30));
         Assert.Contains($"{_member.Self} refused: ", error.Message, StringComparison.Ordinal);
         Assert.Contains($"at most {GossipTopics.MaxSubscriptions} are allowed", error.Message, StringComparison.Ordinal);
@@ -100,7 +102,8 @@ public sealed class ClientSubscriptionTests
         var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), Token);
         for (var i = 0; i < ClientProxies.MaxClients; i++)
         {
-            await Assert.ThrowsAsync<AnswerException>(() => proxies.OnPageAsync(Request(i, new InterestPage(5, [])), isChanges: true).AsTask()); // the first five are missing
+            // The first five are missing.
+            await Assert.ThrowsAsync<AnswerException>(() => proxies.OnPageAsync(Request(i, new InterestPage(5, [])), isChanges: true).AsTask());
         }
 
         var interests = InterestPage.List(1, [new Interest("a", null)]);
@@ -115,7 +118,8 @@ public sealed class ClientSubscriptionTests
     {
         _member.HasDeafClients = true;
         var local = new LocalSubscriptions();
-        var proxies = new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), Token) { MaxSubscriptions = 3 };
+        var proxies =
+            new ClientProxies(_member, sender: null!, local, new InterestAnnouncer(_member, sender: null!, local, Token), Token) { MaxSubscriptions = 3 };
         var two = InterestPage.List(1, [new Interest("a", null), new Interest("b", null)]);
         await SendAsync(1, two);
         var error = await Assert.ThrowsAsync<AnswerException>(() => SendAsync(2, two));
@@ -127,7 +131,8 @@ public sealed class ClientSubscriptionTests
         Task SendAsync(int client, InterestPage page) => proxies.OnPageAsync(Request(client, page), isChanges: false).AsTask();
     }
 
-    private static MessageContext Request(int client, InterestPage page) => new() { Sender = new NodeInstance(new NodeId((UInt128)(client + 1000)), 1), Payload = InterestFormat.Encode(page) };
+    private static MessageContext Request(int client, InterestPage page) =>
+        new() { Sender = new NodeInstance(new NodeId((UInt128)(client + 1000)), 1), Payload = InterestFormat.Encode(page) };
 
     private Task<IAsyncDisposable> SubscribeAsync(string pattern, int seconds = 300) => _cluster.Run(Subscribing(pattern, seconds));
 

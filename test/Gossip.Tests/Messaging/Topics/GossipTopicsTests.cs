@@ -53,7 +53,9 @@ public class GossipTopicsTests
 
         foreach (var topics in new[] { a.Topics, b.Topics })
         {
-            Assert.Equal([new("orders.*", "billing", false), new SubscriptionInfo("prices.>", null, true)], topics.GetSubscriptions(b.Id).OrderBy(found => found.HandlesRequests));
+            Assert.Equal(
+                [new("orders.*", "billing", false), new SubscriptionInfo("prices.>", null, true)],
+                topics.GetSubscriptions(b.Id).OrderBy(found => found.HandlesRequests));
             Assert.Single(topics.GetSubscriptions(b.Id, limit: 1));
             Assert.Empty(topics.GetSubscriptions(a.Id));
             Assert.Empty(topics.GetSubscriptions(default));
@@ -340,17 +342,27 @@ public class GossipTopicsTests
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var node = cluster.Nodes.First();
-        Assert.Equal(2, (await Assert.ThrowsAsync<TopicException>(() => node.Topics.SubscribeAsync("t..u", (_, _) => default, cancellationToken: Token))).Position);
-        Assert.Equal(2, (await Assert.ThrowsAsync<TopicException>(async () => await node.Topics.PublishAsync("t.*", Type, MessagePayload.Empty, cancellationToken: Token))).Position);
+        Assert.Equal(
+            2,
+            (await Assert.ThrowsAsync<TopicException>(() => node.Topics.SubscribeAsync("t..u", (_, _) => default, cancellationToken: Token))).Position);
+        Assert.Equal(2, (await Assert.ThrowsAsync<TopicException>(async () =>
+            await node.Topics.PublishAsync("t.*", Type, MessagePayload.Empty, cancellationToken: Token))).Position);
         await Assert.ThrowsAsync<MessageTypeException>(async () => await node.Topics.PublishAsync("t", 17, MessagePayload.Empty, cancellationToken: Token));
         await Assert.ThrowsAsync<MessageTooLargeException>(async () =>
             await node.Topics.PublishAsync("t", Type, MessagePayload.FromBytes(new byte[GossipMessaging.MaxMessageSize + 1]), cancellationToken: Token));
-        foreach (var options in new SubscribeOptions[] { new() { QueueGroup = "" }, new() { QueueGroup = new string('g', 65) }, new() { Timeout = default }, new() { InboxCapacity = 0 } })
+        foreach (var options in new SubscribeOptions[]
+        {
+            new() { QueueGroup = "" },
+            new() { QueueGroup = new string('g', 65) },
+            new() { Timeout = default },
+            new() { InboxCapacity = 0 },
+        })
         {
             await Assert.ThrowsAnyAsync<ArgumentException>(() => node.Topics.SubscribeAsync("t", (_, _) => default, options, Token));
         }
 
-        await Task.WhenAll(Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => node.Topics.SubscribeAsync($"t.{i}", (_, _) => default, cancellationToken: Token)));
+        await Task.WhenAll(
+            Enumerable.Range(0, GossipTopics.MaxSubscriptions).Select(i => node.Topics.SubscribeAsync($"t.{i}", (_, _) => default, cancellationToken: Token)));
         await Assert.ThrowsAsync<SubscriptionLimitException>(() => node.Topics.SubscribeAsync("one.more", (_, _) => default, cancellationToken: Token));
         Assert.Equal(GossipTopics.MaxSubscriptions, node.Topics.SubscriptionCount);
         Assert.True((await PublishAsync(node, "one.more")).IsEmpty);

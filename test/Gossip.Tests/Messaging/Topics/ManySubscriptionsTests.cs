@@ -115,7 +115,8 @@ public sealed class ManySubscriptionsTests
         List<int> targets = [];
         foreach (var topic in topics)
         {
-            var result = await _cluster.Run(publisher.Topics.PublishAsync(TopicOf(topic), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
+            var result = await _cluster.Run(
+                publisher.Topics.PublishAsync(TopicOf(topic), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
             Assert.True(result.Succeeded, result.ToString());
             targets.Add(result.Targets.Length);
         }

@@ -109,9 +109,11 @@ public sealed class ProxyHandoverTests
 
     private static bool IsProxy(GossipNode member) => member.Topics.SubscriptionCount > 0;
 
-    private static Task<GossipTestCluster> StartAsync(params string[] names) => MemoryNodes.StartAsync(names, static options => options.Table = null, cancellationToken: Token);
+    private static Task<GossipTestCluster> StartAsync(params string[] names) =>
+        MemoryNodes.StartAsync(names, static options => options.Table = null, cancellationToken: Token);
 
-    private static Task<GossipNode> AddClientAsync(GossipTestCluster cluster, string name) => cluster.AddAsync(name, static options => options.Client = true, Token);
+    private static Task<GossipNode> AddClientAsync(GossipTestCluster cluster, string name) =>
+        cluster.AddAsync(name, static options => options.Client = true, Token);
 
     private static async Task<ConcurrentQueue<(NodeId Sender, int Number)>> SubscribeAsync(GossipTestCluster cluster, GossipNode node, string? group = null)
     {

@@ -111,7 +111,8 @@ public class QueueGroupTests
         var lost = 0;
         for (var i = 0; i < 20; i++)
         {
-            var result = Assert.Single((await a.Topics.PublishAsync("t", Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromSeconds(20) }, Token)).Targets);
+            var result = Assert.Single(
+                (await a.Topics.PublishAsync("t", Type, MessagePayload.Empty, new SendOptions { Timeout = TimeSpan.FromSeconds(20) }, Token)).Targets);
             Assert.True(result.Succeeded || result.Outcome is SendOutcome.Left or SendOutcome.TimedOut, $"{result}");
             lost += result.Succeeded ? 0 : 1;
         }

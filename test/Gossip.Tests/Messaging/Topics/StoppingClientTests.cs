@@ -138,7 +138,8 @@ public sealed class StoppingClientTests
         await using var cluster = new LocalCluster();
         var (proxy, client) = await StartAsync(cluster);
         var worker = new Worker();
-        var subscriptions = await Task.WhenAll(Enumerable.Range(0, count).Select(i => client.Topics.SubscribeAsync<int>($"jobs.{i}", worker.HandleAsync, null, Token)));
+        var subscriptions = await Task.WhenAll(
+            Enumerable.Range(0, count).Select(i => client.Topics.SubscribeAsync<int>($"jobs.{i}", worker.HandleAsync, null, Token)));
 
         var publishing = Task.WhenAll(Enumerable.Range(0, Jobs).Select(job => proxy.Topics.PublishAsync("jobs.0", job, null, Token).AsTask()));
         await worker.Begun;

@@ -11,7 +11,8 @@ internal static class TopicActs
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public static (GossipNode A, GossipNode B, GossipNode C) Three(LocalCluster cluster) => cluster.Nodes.ToArray() is [var a, var b, var c] ? (a, b, c) : throw new InvalidOperationException();
+    public static (GossipNode A, GossipNode B, GossipNode C) Three(LocalCluster cluster) =>
+        cluster.Nodes.ToArray() is [var a, var b, var c] ? (a, b, c) : throw new InvalidOperationException();
 
     public static Func<MessageContext, CancellationToken, ValueTask> Hearing(ConcurrentQueue<string> heard, string name) => (context, _) =>
     {
@@ -25,9 +26,11 @@ internal static class TopicActs
     public static ValueTask<PublishResult> PublishAsync(GossipNode node, string topic) =>
         node.Topics.PublishAsync(topic, Type, MessagePayload.Empty, cancellationToken: Token);
 
-    public static IEnumerable<(NodeId Node, SendOutcome Outcome)> Outcomes(PublishResult result) => result.Targets.Select(target => (target.Target.Id, target.Outcome));
+    public static IEnumerable<(NodeId Node, SendOutcome Outcome)> Outcomes(PublishResult result) =>
+        result.Targets.Select(target => (target.Target.Id, target.Outcome));
 
-    public static IEnumerable<(NodeId Node, SendOutcome Outcome)> Handled(params GossipNode[] nodes) => nodes.Select(node => (node.Id, SendOutcome.Handled)).OrderBy(one => one.Id);
+    public static IEnumerable<(NodeId Node, SendOutcome Outcome)> Handled(params GossipNode[] nodes) =>
+        nodes.Select(node => (node.Id, SendOutcome.Handled)).OrderBy(one => one.Id);
 
     public static string[] Taken(ConcurrentQueue<string> heard)
     {

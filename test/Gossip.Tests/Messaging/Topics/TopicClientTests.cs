@@ -135,7 +135,8 @@ public class TopicClientTests
         Assert.Equal(1, cluster.Nodes.Sum(node => node.Topics.SubscriptionCount));
         await client.StopAsync(new CancellationToken(canceled: true)); // without time to withdraw them
         await Awaiting.UntilAsync(() => cluster.Nodes.All(node => node.Topics.SubscriptionCount == 0));
-        await Awaiting.UntilAsync(async () => (await PublishAsync(cluster.Nodes.First(), "t", "x")).IsEmpty && (await PublishAsync(cluster.Nodes.Last(), "t", "x")).IsEmpty);
+        await Awaiting.UntilAsync(
+            async () => (await PublishAsync(cluster.Nodes.First(), "t", "x")).IsEmpty && (await PublishAsync(cluster.Nodes.Last(), "t", "x")).IsEmpty);
     }
 
     private static Task<GossipNode> StartAsync(LocalCluster cluster) => GossipNode.StartAsync(

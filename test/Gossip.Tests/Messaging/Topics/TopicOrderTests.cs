@@ -48,7 +48,10 @@ public class TopicOrderTests
         _cluster.Publish();
         var inbox = await _cluster.Run(client.Topics.OpenInboxAsync("t.*", new SubscribeOptions { InboxCapacity = Count }, Token));
         var (running, all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        await _cluster.Run(client.Topics.SubscribeAsync("t.1", (_, _) => new(Interlocked.Increment(ref running) == 10 && all.TrySetResult() ? Task.CompletedTask : all.Task), cancellationToken: Token));
+        await _cluster.Run(client.Topics.SubscribeAsync(
+            "t.1",
+            (_, _) => new(Interlocked.Increment(ref running) == 10 && all.TrySetResult() ? Task.CompletedTask : all.Task),
+            cancellationToken: Token));
 
         await PublishAsync(member, Count);
 
@@ -119,12 +122,14 @@ public class TopicOrderTests
     public async Task Hanging_subscription_beside_another_does_not_block_other_topics()
     {
         var (a, b) = (_cluster.Add([]), _cluster.Add([], new MessagingOptions { HandlerQueue = 14 }));
-        await _cluster.Run(b.Topics.SubscribeAsync("t.*", static (_, _) => new(new TaskCompletionSource().Task), new SubscribeOptions { MaxConcurrency = 1 }, Token));
+        await _cluster.Run(
+            b.Topics.SubscribeAsync("t.*", static (_, _) => new(new TaskCompletionSource().Task), new SubscribeOptions { MaxConcurrency = 1 }, Token));
         await _cluster.Run(b.Topics.SubscribeAsync(">", static (_, _) => default, cancellationToken: Token));
         for (var count = 1; b.Messages.Service.Counters.Refused.Value == 0; count++)
         {
             _ = StartPublishing(a, 1);
-            await _cluster.RunUntil(() => b.Messages.Service.Counters.Received.Value == count && b.Messages.Service.RunningHandlers == 1 && !b.Messages.Service.IsBusy);
+            await _cluster.RunUntil(
+                () => b.Messages.Service.Counters.Received.Value == count && b.Messages.Service.RunningHandlers == 1 && !b.Messages.Service.IsBusy);
         }
 
         var result = await _cluster.Run(a.Topics.PublishAsync("other", 0, cancellationToken: Token).AsTask());
@@ -147,8 +152,10 @@ public class TopicOrderTests
     public async Task Bad_options_are_refused()
     {
         var topics = _cluster.Add([]).Topics;
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => topics.SubscribeAsync("t", static (_, _) => default, new SubscribeOptions { MaxConcurrency = 0 }, Token));
-        await Assert.ThrowsAsync<ArgumentNullException>(() => topics.SubscribeAsync("t", static (_, _) => default, new SubscribeOptions { Ordering = null! }, Token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+            () => topics.SubscribeAsync("t", static (_, _) => default, new SubscribeOptions { MaxConcurrency = 0 }, Token));
+        await Assert.ThrowsAsync<ArgumentNullException>(
+            () => topics.SubscribeAsync("t", static (_, _) => default, new SubscribeOptions { Ordering = null! }, Token));
         Assert.Equal(0, topics.SubscriptionCount);
     }
 
@@ -156,5 +163,7 @@ public class TopicOrderTests
         Task.WhenAll(Enumerable.Range(0, count).Select(i => node.Topics.PublishAsync($"t.{i % 2}", i, cancellationToken: Token).AsTask()));
 
     private async Task PublishAsync(TestNode node, int count) =>
-        Assert.All(await _cluster.Run(StartPublishing(node, count)), static result => Assert.True(result is { Succeeded: true, IsEmpty: false }, result.ToString()));
+        Assert.All(
+            await _cluster.Run(StartPublishing(node, count)),
+            static result => Assert.True(result is { Succeeded: true, IsEmpty: false }, result.ToString()));
 }

@@ -116,7 +116,9 @@ public class TopicPatternTests
             List<int> found = [];
             trie.Match(topic, found);
             var expected = there.Where(one => NaiveMatch(one.Pattern, topic)).Select(one => one.Value).Order().ToArray();
-            Assert.True(expected.SequenceEqual(found.Order()), $"seed {seed}, round {round}: '{topic}' has [{string.Join(' ', found)}] and not [{string.Join(' ', expected)}]");
+            Assert.True(
+                expected.SequenceEqual(found.Order()),
+                $"seed {seed}, round {round}: '{topic}' has [{string.Join(' ', found)}] and not [{string.Join(' ', expected)}]");
             hits += expected.Length;
         }
 

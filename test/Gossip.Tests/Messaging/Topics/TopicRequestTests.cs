@@ -92,7 +92,8 @@ public sealed class TopicRequestTests : IAsyncLifetime
 
         Assert.Equal(["c", "c"], new[] { await RunAsync(AskLargeAsync()), await RunAsync(AskLargeAsync()) });
 
-        Task<string> AskLargeAsync() => _cluster["a"].Topics.RequestAsync<byte[], string>("prices.tea", new byte[GossipMessaging.MaxMessageSize * 3 / 5], Patient, Token);
+        Task<string> AskLargeAsync() =>
+            _cluster["a"].Topics.RequestAsync<byte[], string>("prices.tea", new byte[GossipMessaging.MaxMessageSize * 3 / 5], Patient, Token);
     }
 
     [Fact]
@@ -145,7 +146,8 @@ public sealed class TopicRequestTests : IAsyncLifetime
         Assert.Equal((new Receipt(1, 2), "v"), (receipt, reply.Headers["k"]));
         Assert.Equal(("orders.eu", MessageVerb.Request, 200, caller.Id), (seen!.Topic, seen.Verb, seen.Type, seen.Sender.Id));
         await Assert.ThrowsAsync<PayloadException>(() => RunAsync(caller.Topics.RequestAsync<Order, Order>("orders", new Order(1, "tea"), Patient, Token)));
-        var wrong = await Assert.ThrowsAsync<RemoteHandlerException>(() => RunAsync(caller.Topics.RequestAsync<Receipt, Receipt>("orders", receipt!, Patient, Token)));
+        var wrong = await Assert.ThrowsAsync<RemoteHandlerException>(
+            () => RunAsync(caller.Topics.RequestAsync<Receipt, Receipt>("orders", receipt!, Patient, Token)));
         Assert.Equal(typeof(PayloadException).FullName, wrong.RemoteType);
     }
 
@@ -304,7 +306,8 @@ public sealed class TopicRequestTests : IAsyncLifetime
     private async Task AddClientAsync(string name)
     {
         var client = await _cluster.AddAsync(name, static options => options.Client = true, Token);
-        await _cluster.UntilAsync(() => client.View.Find(_cluster.IdOf("a")) is not null && client.View.Find(_cluster.IdOf("b")) is not null, cancellationToken: Token);
+        await _cluster.UntilAsync(
+            () => client.View.Find(_cluster.IdOf("a")) is not null && client.View.Find(_cluster.IdOf("b")) is not null, cancellationToken: Token);
     }
 
     private Task<string> Ask(string from, RequestOptions? options = null) =>

@@ -26,7 +26,9 @@ public class TopicRouteTests
             Incarnation = 0,
             IsLocal = false,
         }).ToArray();
-        var group = new TopicRoute([.. members.Select(static member => new Subscriber(member.Instance, "g"))], new(new ClusterView(1, members[0], [.. members]))).Groups.Single();
+        var group = new TopicRoute(
+            [.. members.Select(static member => new Subscriber(member.Instance, "g"))],
+            new(new ClusterView(1, members[0], [.. members]))).Groups.Single();
 
         Assert.Equal([1, 3, 5, 2], Candidates(0));
         Assert.Equal([3, 5, 1, 2], Candidates(1));
@@ -44,7 +46,10 @@ public class TopicRouteTests
         SendOutcome[] possible = [SendOutcome.Handled, SendOutcome.Failed, SendOutcome.Refused, SendOutcome.NoHandler];
         var (random, cluster) = (new Random(seed), new MessagingCluster(seed) { HoldsTime = true });
         var nodes = Enumerable.Range(0, 5).Select(_ => cluster.Add([])).ToArray();
-        var found = Enumerable.Range(0, random.Next(1, 12)).Select(_ => (Node: nodes[random.Next(5)], Group: random.Next(3) == 0 ? null : $"g{random.Next(3)}")).Distinct().ToArray();
+        var found = Enumerable.Range(0, random.Next(1, 12))
+            .Select(_ => (Node: nodes[random.Next(5)], Group: random.Next(3) == 0 ? null : $"g{random.Next(3)}"))
+            .Distinct()
+            .ToArray();
         var tried = new ConcurrentQueue<(int Number, NodeId Node, string? Group, SendOutcome Outcome)>();
         foreach (var (node, group) in found)
         {
@@ -60,7 +65,8 @@ public class TopicRouteTests
                 Token));
         }
 
-        var results = await cluster.Run(Task.WhenAll(Enumerable.Range(0, Publications).Select(i => nodes[0].Topics.PublishAsync("t", i, cancellationToken: Token).AsTask())));
+        var results = await cluster.Run(
+            Task.WhenAll(Enumerable.Range(0, Publications).Select(i => nodes[0].Topics.PublishAsync("t", i, cancellationToken: Token).AsTask())));
 
         foreach (var (number, result) in results.Index())
         {
@@ -69,13 +75,17 @@ public class TopicRouteTests
             Assert.Equal(subscribers[null].Order(), byGroup[null].Select(static one => one.Node).Order());
             var groups = subscribers.Select(static group => group.Key).OfType<string>().Order(StringComparer.Ordinal).ToArray();
             Assert.Equal(
-                byGroup[null].OrderBy(static one => one.Node).Concat(groups.Select(group => byGroup[group].Last())).Select(static one => (one.Node, one.Group, one.Outcome)),
+                byGroup[null].OrderBy(static one => one.Node)
+                    .Concat(groups.Select(group => byGroup[group].Last()))
+                    .Select(static one => (one.Node, one.Group, one.Outcome)),
                 result.Targets.Select(static target => (target.Target.Id, target.QueueGroup, target.Outcome)));
             foreach (var group in groups)
             {
                 Assert.Distinct(byGroup[group].Select(static one => one.Node));
                 Assert.All(byGroup[group].SkipLast(1), static one => Assert.True(one.Outcome is SendOutcome.Refused or SendOutcome.NoHandler));
-                Assert.True(byGroup[group].Last().Outcome is SendOutcome.Handled or SendOutcome.Failed || byGroup[group].Count() == subscribers[group].Count(), $"{group} gave up early");
+                Assert.True(
+                    byGroup[group].Last().Outcome is SendOutcome.Handled or SendOutcome.Failed || byGroup[group].Count() == subscribers[group].Count(),
+                    $"{group} gave up early");
             }
         }
     }
@@ -97,12 +107,14 @@ public class TopicRouteTests
         cluster.Publish();
         Assert.Equal("1 1", await CountAsync());
 
-        Task<IAsyncDisposable> SubscribeAsync(TestNode node) => cluster.Run(node.Topics.SubscribeAsync("t", static (_, _) => default, cancellationToken: Token));
+        Task<IAsyncDisposable> SubscribeAsync(TestNode node) =>
+            cluster.Run(node.Topics.SubscribeAsync("t", static (_, _) => default, cancellationToken: Token));
 
         async Task<string> CountAsync()
         {
             var published = await cluster.Run(a.Topics.PublishAsync("t", "x", cancellationToken: Token).AsTask());
-            var sent = await cluster.Run(a.Messages.SendAsync(Target.Tag("web"), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
+            var sent = await cluster.Run(
+                a.Messages.SendAsync(Target.Tag("web"), MessagingCluster.Type, MessagePayload.Empty, cancellationToken: Token).AsTask());
             Assert.True(published.Succeeded);
             return $"{published.Targets.Length} {sent.Targets.Length}";
         }
@@ -118,7 +130,8 @@ public class TopicRouteTests
         var (a, b, heard) = (cluster.Add([]), cluster.Add([]), new ConcurrentQueue<string>());
         await cluster.Run(b.Topics.SubscribeAsync("t", TopicActs.Hearing(heard, "own"), cancellationToken: Token));
         await cluster.Run(b.Topics.SubscribeAsync("t", TopicActs.Hearing(heard, "g"), new SubscribeOptions { QueueGroup = "g" }, Token));
-        var payload = MessagePayload.FromBytes(new Publication("t", MessagingCluster.Type, MessagePayload.Empty, GroupsOnly: false, [new(group, b.Id)]).Encode());
+        var payload = MessagePayload.FromBytes(
+            new Publication("t", MessagingCluster.Type, MessagePayload.Empty, GroupsOnly: false, [new(group, b.Id)]).Encode());
 
         var result = await cluster.Run(a.Messages.Service.Sender.SendAsync(b.Id, TopicMessage.Publication, payload, SendOptions.Default, Token).AsTask());
 

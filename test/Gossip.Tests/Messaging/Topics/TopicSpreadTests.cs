@@ -104,7 +104,8 @@ public class TopicSpreadTests
                 minutes,
                 Token));
             var options = new SendOptions { Timeout = TimeSpan.FromMinutes(5) };
-            var results = await cluster.Run(Task.WhenAll(cluster.Nodes.Select(node => node.Topics.PublishAsync($"round.{round}", Type, MessagePayload.Empty, options, Token).AsTask())));
+            var results = await cluster.Run(
+                Task.WhenAll(cluster.Nodes.Select(node => node.Topics.PublishAsync($"round.{round}", Type, MessagePayload.Empty, options, Token).AsTask())));
             Assert.All(results, result => Assert.Equal(subscriber.Self, Assert.Single(result.Targets).Target));
             Assert.All(results, result => Assert.True(result.Succeeded, $"seed {seed}, round {round}: {result.Targets[0]}"));
             Assert.Equal(cluster.Nodes.Select(node => node.Id).Order(), heard.Select(from => from.Id).Order());
@@ -166,7 +167,8 @@ public class TopicSpreadTests
         var ends = first.Take(Replaced).Select(static one => one.DisposeAsync().AsTask()).ToArray();
         await cluster.Run(Task.WhenAll(Enumerable.Range(0, Replaced).Select(i => SubscribeAsync($"new.{i}"))));
         await cluster.Run(Task.WhenAll(ends));
-        Assert.Single((await cluster.Run(cluster.Nodes[1].Topics.PublishAsync("new.59", Type, MessagePayload.Empty, cancellationToken: Token).AsTask())).Targets);
+        Assert.Single(
+            (await cluster.Run(cluster.Nodes[1].Topics.PublishAsync("new.59", Type, MessagePayload.Empty, cancellationToken: Token).AsTask())).Targets);
 
         Task<IAsyncDisposable> SubscribeAsync(string pattern) => topics.SubscribeAsync(pattern, (_, _) => default, cancellationToken: Token);
     }
@@ -188,7 +190,9 @@ public class TopicSpreadTests
         for (var i = 0; i < 4; i++)
         {
             var result = await cluster.Run(a.Topics.PublishAsync("t", Type, MessagePayload.Empty, new SendOptions { Timeout = timeout }, Token).AsTask());
-            Assert.Equal([(b.Self, null, SendOutcome.Unreachable), (c.Self, "g", SendOutcome.Handled)], result.Targets.Select(target => (target.Target, target.QueueGroup, target.Outcome)));
+            Assert.Equal(
+                [(b.Self, null, SendOutcome.Unreachable), (c.Self, "g", SendOutcome.Handled)],
+                result.Targets.Select(target => (target.Target, target.QueueGroup, target.Outcome)));
         }
 
         Assert.Equal([c.Id, c.Id, c.Id, c.Id], heard);

@@ -54,7 +54,8 @@ public sealed class OwnAddressTests
     [InlineData("127.0.0.1:7000", null, "so the seed 'node-2' could not reach")]
     public async Task Address_that_others_cannot_reach_is_refused(string? bind, string? advertise, string problem)
     {
-        var error = await Assert.ThrowsAsync<GossipAddressException>(() => OfAsync(new GossipOptions { BindAddress = bind, AdvertiseAddress = advertise, Seeds = { "no-such-host", "node-2" } }));
+        var error = await Assert.ThrowsAsync<GossipAddressException>(
+            () => OfAsync(new GossipOptions { BindAddress = bind, AdvertiseAddress = advertise, Seeds = { "no-such-host", "node-2" } }));
         Assert.Contains(problem, error.Message, StringComparison.Ordinal);
     }
 
@@ -62,17 +63,22 @@ public sealed class OwnAddressTests
     public async Task Machine_with_loopback_alone_needs_an_advertised_address()
     {
         var options = new GossipOptions { BindAddress = "0.0.0.0:7000" };
-        var error = await Assert.ThrowsAsync<GossipAddressException>(() => OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
+        var error = await Assert.ThrowsAsync<GossipAddressException>(
+            () => OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
         Assert.Contains("Set AdvertiseAddress", error.Message, StringComparison.Ordinal);
 
         options.AdvertiseAddress = "node-1";
-        Assert.Equal("127.0.1.1:7000", (await OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken)).GetAdvertised(BoundPort).ToString());
+        Assert.Equal(
+            "127.0.1.1:7000",
+            (await OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken)).GetAdvertised(BoundPort).ToString());
 
         options.Seeds.Add("node-2"); // as on a machine whose network is not up yet
-        error = await Assert.ThrowsAsync<GossipAddressException>(() => OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
+        error = await Assert.ThrowsAsync<GossipAddressException>(
+            () => OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
         Assert.Contains("AdvertiseAddress 'node-1' is 127.0.1.1", error.Message, StringComparison.Ordinal);
     }
 
     private static Task<OwnAddress> OfAsync(GossipOptions options) =>
-        OwnAddress.ResolveAsync(options, Names, Names, static () => [IPAddress.Parse("2001:db8::1"), IPAddress.Parse("10.0.0.1")], TestContext.Current.CancellationToken);
+        OwnAddress.ResolveAsync(
+            options, Names, Names, static () => [IPAddress.Parse("2001:db8::1"), IPAddress.Parse("10.0.0.1")], TestContext.Current.CancellationToken);
 }

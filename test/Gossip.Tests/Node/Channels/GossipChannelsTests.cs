@@ -58,7 +58,8 @@ public class GossipChannelsTests
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var a = cluster.Nodes.First();
-        var b = await cluster.AddAsync(options => (options.Messaging, options.StopTimeout) = (new() { HandlerConcurrency = 1, HandlerQueue = 1 }, TimeSpan.FromHours(1)));
+        var b = await cluster.AddAsync(
+            options => (options.Messaging, options.StopTimeout) = (new() { HandlerConcurrency = 1, HandlerQueue = 1 }, TimeSpan.FromHours(1)));
         await cluster.FormedAsync();
         var channels = b.OpenChannels(Type);
         var options = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };

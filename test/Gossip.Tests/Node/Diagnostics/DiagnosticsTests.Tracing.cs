@@ -73,7 +73,8 @@ public sealed partial class DiagnosticsTests
         }
 
         // What does not fit beside the other headers is left out, and the message arrives.
-        using (var root = new Activity("test").AddBaggage("large", new string('x', 3000)).AddBaggage("larger", new string('y', 1500)).AddBaggage("user", "7").Start())
+        using (var root =
+            new Activity("test").AddBaggage("large", new string('x', 3000)).AddBaggage("larger", new string('y', 1500)).AddBaggage("user", "7").Start())
         {
             var options = new RequestOptions { Headers = new Dictionary<string, string> { ["own"] = new('z', 800) } };
             await first.Messages.RequestAsync(second.Id, TextType, MessagePayload.Empty, options, Cancellation);
@@ -93,7 +94,8 @@ public sealed partial class DiagnosticsTests
         using var handler = hasHandler ? second.Messages.HandleRequest(TextType, (_, _) => throw new FormatException("no figure")) : null;
 
         using var root = new Activity("test").Start();
-        await Assert.ThrowsAnyAsync<RequestException>(() => first.Messages.RequestAsync(second.Id, TextType, MessagePayload.Empty, cancellationToken: Cancellation));
+        await Assert.ThrowsAnyAsync<RequestException>(
+            () => first.Messages.RequestAsync(second.Id, TextType, MessagePayload.Empty, cancellationToken: Cancellation));
         Assert.False((await first.Messages.SendAsync(Target.Node(second.Id), TextType + 1, MessagePayload.Empty, cancellationToken: Cancellation)).Succeeded);
 
         Assert.Equal((ActivityStatusCode.Error, error, "request"), Describe("gossip.request"));

@@ -53,7 +53,9 @@ public sealed partial class DiagnosticsTests
         var isOpen = new TaskCompletionSource();
         using var slow = second.Messages.Handle(TextType, (_, _) => new ValueTask(isOpen.Task), new HandlerOptions { MaxConcurrency = 1 });
         using var idle = second.Messages.Handle(TextType + 1, static (_, _) => default);
-        var sent = Enumerable.Range(0, 3).Select(_ => first.Messages.SendAsync(Target.Node(second.Id), TextType, MessagePayload.Empty, cancellationToken: Cancellation).AsTask()).ToArray();
+        var sent = Enumerable.Range(0, 3)
+            .Select(_ => first.Messages.SendAsync(Target.Node(second.Id), TextType, MessagePayload.Empty, cancellationToken: Cancellation).AsTask())
+            .ToArray();
         await Awaiting.UntilAsync(() => Observe(second)["gossip.handlers.waiting 300"] == 2);
         Assert.Equal(0, Observe(second)["gossip.handlers.waiting 301"]);
         isOpen.SetResult();
@@ -122,9 +124,17 @@ public sealed partial class DiagnosticsTests
 
         var documented = RepositoryFile.Read("docs", "reference", "signals.md").Split("| Metric | Meaning |\n|---|---|\n")[1].Split("\n\n")[0]
             .Split('\n').Select(static row => row.Split('|', StringSplitOptions.TrimEntries)).Select(static cells => $"{cells[1]} {cells[2]}");
-        Assert.Equal(metrics.Values.OrderBy(static metric => metric.Name, StringComparer.Ordinal).Select(static metric => $"`{metric.Name}` {metric.Description!.TrimEnd('.')}"), documented);
-        Assert.All(metrics.Values, static metric => Assert.Equal(metric.Name.EndsWith(".duration", StringComparison.Ordinal) || metric.Name == "gossip.locks.waited", metric.Unit == "s"));
-        Assert.All(metrics.Values, static metric => Assert.Equal(metric.Name.EndsWith(".bytes", StringComparison.Ordinal) || metric.Name.EndsWith(".size", StringComparison.Ordinal), metric.Unit == "By"));
+        Assert.Equal(
+            metrics.Values.OrderBy(static metric => metric.Name, StringComparer.Ordinal)
+                .Select(static metric => $"`{metric.Name}` {metric.Description!.TrimEnd('.')}"),
+            documented);
+        Assert.All(metrics.Values, static metric =>
+            Assert.Equal(metric.Name.EndsWith(".duration", StringComparison.Ordinal) || metric.Name == "gossip.locks.waited", metric.Unit == "s"));
+        Assert.All(
+            metrics.Values,
+            static metric => Assert.Equal(
+                metric.Name.EndsWith(".bytes", StringComparison.Ordinal) || metric.Name.EndsWith(".size", StringComparison.Ordinal),
+                metric.Unit == "By"));
     }
 
     [Fact]
@@ -161,7 +171,8 @@ public sealed partial class DiagnosticsTests
         await using var subscription = await second.Topics.SubscribeAsync("orders.*", static (_, _) => default, cancellationToken: Cancellation);
 
         await first.Messages.SendAsync(Target.Node(second.Id), TextType, MessagePayload.Empty, cancellationToken: Cancellation);
-        await Assert.ThrowsAsync<RemoteHandlerException>(() => first.Messages.RequestAsync(second.Id, TextType, MessagePayload.Empty, cancellationToken: Cancellation));
+        await Assert.ThrowsAsync<RemoteHandlerException>(
+            () => first.Messages.RequestAsync(second.Id, TextType, MessagePayload.Empty, cancellationToken: Cancellation));
         await first.Topics.PublishAsync("orders.eu", TextType, MessagePayload.Empty, cancellationToken: Cancellation);
 
         await Awaiting.UntilAsync(() => measured.Count >= 6);

@@ -50,7 +50,10 @@ public class JoinTests
         using var connection = await other.AcceptAsync(Token);
         node.Runtime.Pump.OnFrameUndeliverable(Gossip.Primitives.NodeEndpoint.From(address.Address, (ushort)address.Port), [], new InvalidDataException());
 
-        Assert.Contains("accepted the connection, but closed it or uses another protocol", Assert.Single(await joining).Error!.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "accepted the connection, but closed it or uses another protocol",
+            Assert.Single(await joining).Error!.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -119,7 +122,8 @@ public class JoinTests
         options.Tags.Add("back");
         options.Seeds.Add(LocalCluster.Address(a));
         await using var second = await GossipNode.StartAsync(options, timeProvider: new SlowClock(), cancellationToken: Token);
-        await Awaiting.UntilAsync(() => a.View.Find(second.Id) is { State: MemberState.Alive } member && member.Instance == second.Instance && member.HasTag("back"));
+        await Awaiting.UntilAsync(
+            () => a.View.Find(second.Id) is { State: MemberState.Alive } member && member.Instance == second.Instance && member.HasTag("back"));
         Assert.True(second.Instance.Generation > first.Instance.Generation);
     }
 

@@ -38,7 +38,13 @@ public sealed class JoinerTests : IAsyncDisposable
                 {
                     _settledSilent += item.Endpoint == Silent ? 1 : 0;
                     joins.OnSettled(item.Endpoint == Open
-                        ? new EngineEvent(EngineEventKind.JoinSettled) { Token = item.Token, Endpoint = Open, Status = JoinStatus.Accepted, Subject = TestNodes.Instance('d') }
+                        ? new EngineEvent(EngineEventKind.JoinSettled)
+                        {
+                            Token = item.Token,
+                            Endpoint = Open,
+                            Status = JoinStatus.Accepted,
+                            Subject = TestNodes.Instance('d'),
+                        }
                         : item);
                 }
             },

@@ -39,7 +39,13 @@ public sealed class SeedRetryTests : IAsyncDisposable
         var joins = new PendingJoins();
         _pump = new Pump(_transport, TestNodes.Options('a'), TimeProvider.System) { EventRaised = item => Settle(joins, item) };
         var joiner = new Joiner(_pump, joins, new SeedResolver(PairAsync), () => Self, TimeProvider.System);
-        _keeper = new SeedRetry(joiner, _views, new SeedSources([SeedProvider.From(_ => new([.. _provided]))], TimeProvider.System, NullLogger.Instance), _clock, _log, SeedRetry.MemberMaxDelay);
+        _keeper = new SeedRetry(
+            joiner,
+            _views,
+            new SeedSources([SeedProvider.From(_ => new([.. _provided]))], TimeProvider.System, NullLogger.Instance),
+            _clock,
+            _log,
+            SeedRetry.MemberMaxDelay);
         _transport.Sent = to => _pump.OnFrameUndeliverable(to, [], new IOException()); // no node is there, so each join ends at once
         _pump.Start();
     }
@@ -189,7 +195,12 @@ public sealed class SeedRetryTests : IAsyncDisposable
     public void Seed_with_a_line_end_stays_on_one_line()
     {
         const string Seed = "10.0.0.1:1\r\n";
-        JoinResult[] results = [new(Seed, JoinFailure.None, TestNodes.Instance(TestNodes.Name(Other)), null), Failed(Seed, JoinFailure.Unreachable), Failed(Seed, JoinFailure.KeyMismatch)];
+        JoinResult[] results =
+        [
+            new(Seed, JoinFailure.None, TestNodes.Instance(TestNodes.Name(Other)), null),
+            Failed(Seed, JoinFailure.Unreachable),
+            Failed(Seed, JoinFailure.KeyMismatch),
+        ];
         _keeper.LogResults(results, SeedRetry.InitialDelay);
         Assert.Equal((3, 0), (_log.Count("10.0.0.1:1"), _log.Count("\n")));
 
@@ -217,14 +228,21 @@ public sealed class SeedRetryTests : IAsyncDisposable
     }
 
     private static Task<IPAddress[]> PairAsync(string host, CancellationToken cancellationToken) =>
-        Task.FromResult<IPAddress[]>(host == "pair" ? [Self.ToIPAddress(), Other.ToIPAddress()] : [Self.ToIPAddress(), Other.ToIPAddress(), Third.ToIPAddress()]);
+        Task.FromResult<IPAddress[]>(
+            host == "pair" ? [Self.ToIPAddress(), Other.ToIPAddress()] : [Self.ToIPAddress(), Other.ToIPAddress(), Third.ToIPAddress()]);
 
     private void Settle(PendingJoins joins, in EngineEvent item)
     {
         if (item.Kind == EngineEventKind.JoinSettled)
         {
             joins.OnSettled(_doors.TryGetValue(item.Endpoint, out var behind)
-                ? new EngineEvent(EngineEventKind.JoinSettled) { Token = item.Token, Endpoint = item.Endpoint, Status = JoinStatus.Accepted, Subject = TestNodes.Instance(TestNodes.Name(behind)) }
+                ? new EngineEvent(EngineEventKind.JoinSettled)
+                {
+                    Token = item.Token,
+                    Endpoint = item.Endpoint,
+                    Status = JoinStatus.Accepted,
+                    Subject = TestNodes.Instance(TestNodes.Name(behind)),
+                }
                 : item);
         }
     }

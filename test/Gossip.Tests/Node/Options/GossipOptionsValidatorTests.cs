@@ -84,12 +84,22 @@ public sealed class GossipOptionsValidatorTests
         { "AdvertiseNetwork", options => (options.BindAddress, options.AdvertiseNetwork) = ("127.0.0.1", "eth1") },
         { "Seeds", options => options.Seeds.Add("ftp://10.0.0.4/gossip") },
         { "BindAddress", options => options.BindAddress = "ws://127.0.0.1/gossip" },
-        { "Web.Address 'http://0.0.0.0:8080/gossip' is a listening address", options => (options.Web.Address, options.AllowPlaintext) = ("http://0.0.0.0:8080/gossip", true) },
+        {
+            "Web.Address 'http://0.0.0.0:8080/gossip' is a listening address",
+            options => (options.Web.Address, options.AllowPlaintext) = ("http://0.0.0.0:8080/gossip", true)
+        },
         { "needs brackets", options => options.Web.Address = "https://fd00::12:8443/gossip" },
         { "Tls.CertificateFile", options => options.Tls = new TlsOptions { PeerName = "gossip.example" } },
         { "Tls.AuthoritiesFile", options => options.Tls = new TlsOptions { CertificateSelector = static () => TestAuthority.Common.Issue() } },
         { "no-such-file", options => options.Tls = new TlsOptions { CertificateFile = "no-such-file", PeerName = "gossip.example" } },
-        { "Tls.CertificateSelector", options => options.Tls = new TlsOptions { CertificateSelector = static () => X509CertificateLoader.LoadCertificate(TestAuthority.Common.Root.RawData), PeerName = "gossip.example" } },
+        {
+            "Tls.CertificateSelector",
+            options => options.Tls = new TlsOptions
+            {
+                CertificateSelector = static () => X509CertificateLoader.LoadCertificate(TestAuthority.Common.Root.RawData),
+                PeerName = "gossip.example",
+            }
+        },
         { "SeedsFile", options => options.SeedsFile = " " },
         { "SeedProviders", options => options.SeedProviders.Add(null!) },
         { "DnsServers", options => options.DnsServers.Add("dns.example") },
@@ -140,7 +150,10 @@ public sealed class GossipOptionsValidatorTests
         Assert.Contains("'127.0.0.1:7001|ws://127.0.0.1:7002/gossip'", Assert.Single(GossipOptionsValidator.Check(byUrl)), StringComparison.Ordinal);
 
         var byProvider = new GossipOptions { Table = new TableOptions(), SeedsFile = "seeds" };
-        Assert.Contains("no option determines the nodes that create the cluster's table", Assert.Single(GossipOptionsValidator.Check(byProvider)), StringComparison.Ordinal);
+        Assert.Contains(
+            "no option determines the nodes that create the cluster's table",
+            Assert.Single(GossipOptionsValidator.Check(byProvider)),
+            StringComparison.Ordinal);
         byProvider.Table.Founding = TableFounding.Single;
         Assert.Empty(GossipOptionsValidator.Check(byProvider));
     }

@@ -32,6 +32,7 @@ public sealed class AnnouncedStatusTests
         State = state,
         Incarnation = 0,
         IsLocal = isLocal,
-        SystemMetadata = MetadataMap.Empty.With(notice is null ? [] : [MetadataEntry.Create(MetadataKind.System, NodeCoordination.Role.Keys.Notice, notice.Encode(), 1)]),
+        SystemMetadata = MetadataMap.Empty.With(
+            notice is null ? [] : [MetadataEntry.Create(MetadataKind.System, NodeCoordination.Role.Keys.Notice, notice.Encode(), 1)]),
     };
 }

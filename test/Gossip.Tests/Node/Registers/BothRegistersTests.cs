@@ -127,7 +127,8 @@ public sealed class BothRegistersTests
         await cluster.AddAsync("observer", static options => options.Table!.Votes = false, Token);
         var entry = await cluster.RunAsync(cluster["a"].Store.SetAsync("color", "blue", Token), Token);
         await UntilAsync(cluster, cluster["observer"], static status => status is { IsAvailable: true, Voters.Length: 3, Coordination.Voters.Length: 3 });
-        await UntilAsync(cluster, cluster["a"], static status => status.Coordination?.Voters.All(static voter => voter.State == TableVoterState.Serving) == true);
+        await UntilAsync(
+            cluster, cluster["a"], static status => status.Coordination?.Voters.All(static voter => voter.State == TableVoterState.Serving) == true);
         await UntilEngineAsync(cluster, engine => engine.Acceptor.Value?.State.Height >= entry!.Version);
         cluster.Cut(["b", "c"]);
         await UntilAsync(cluster, cluster["a"], static status => status is { HasQuorum: false, Coordination.HasQuorum: false });

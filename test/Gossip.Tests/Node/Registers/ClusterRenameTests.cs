@@ -47,7 +47,10 @@ public sealed class ClusterRenameTests : IDisposable
         await MoveAsync(cluster, "green", "a");
         foreach (var name in new[] { "b", "c" })
         {
-            await cluster.AddAsync(name, options => (options.ClusterName, options.Table!.DataDirectory) = ("green", Path.Combine(_directory, $"new-{name}")), Token);
+            await cluster.AddAsync(
+                name,
+                options => (options.ClusterName, options.Table!.DataDirectory) = ("green", Path.Combine(_directory, $"new-{name}")),
+                Token);
         }
 
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(2), Token);
@@ -74,7 +77,8 @@ public sealed class ClusterRenameTests : IDisposable
         await using var cluster = await StartAsync();
         await cluster.KillAsync("a");
 
-        var error = await Assert.ThrowsAsync<TableStoreException>(() => cluster.AddAsync("a", options => (options.ClusterName, options.ServiceId) = ("green", "bank"), Token));
+        var error = await Assert.ThrowsAsync<TableStoreException>(
+            () => cluster.AddAsync("a", options => (options.ClusterName, options.ServiceId) = ("green", "bank"), Token));
 
         Assert.Equal(TableStoreFailure.OfAnotherCluster, error.Failure);
         Assert.Contains("its ServiceId is 'shop', and this node's is 'bank'", error.Message, StringComparison.Ordinal);
@@ -89,9 +93,11 @@ public sealed class ClusterRenameTests : IDisposable
         }
     }
 
-    private static Task<StoreEntry?> SetAsync(GossipTestCluster cluster, string name, string value) => cluster.RunAsync(cluster[name].Store.SetAsync("key", value, Token), Token);
+    private static Task<StoreEntry?> SetAsync(GossipTestCluster cluster, string name, string value) =>
+        cluster.RunAsync(cluster[name].Store.SetAsync("key", value, Token), Token);
 
-    private static Task<string?> GetAsync(GossipTestCluster cluster, string name) => cluster.RunAsync(cluster[name].Store.GetAsync<string>("key", Token), Token);
+    private static Task<string?> GetAsync(GossipTestCluster cluster, string name) =>
+        cluster.RunAsync(cluster[name].Store.GetAsync<string>("key", Token), Token);
 
     private static async Task<string> RefusalAsync(GossipTestCluster cluster, string name) =>
         (await Assert.ThrowsAsync<CoordinationUnavailableException>(() => GetAsync(cluster, name))).Message;

@@ -44,7 +44,8 @@ public sealed class DirectoryRuleTests : IDisposable
 
         options.BindAddress = "127.0.0.2:0";
         await using var moved = await GossipNode.StartAsync(options, cancellationToken: Token);
-        await Awaiting.UntilAsync(() => LocalCluster.Sees(other, moved) is { State: MemberState.Alive, Address: var address } && address.Equals(moved.View.Local.Address));
+        await Awaiting.UntilAsync(
+            () => LocalCluster.Sees(other, moved) is { State: MemberState.Alive, Address: var address } && address.Equals(moved.View.Local.Address));
         Assert.Equal(2, other.View.Members.Length);
     }
 

@@ -21,14 +21,16 @@ public sealed class DurableVotersTests
         {
             var (relay, table) = (links.Add(), new TableOptions { InitialNodes = CoordinationNodes.Voters, DataDirectory = nodes.DirectoryOf(i) });
             var node = await nodes.AddAsync(options =>
-                (options.Table, options.TcpOnly, options.Profile, options.AdvertiseAddress, options.SilenceTimeout) = (table, true, GossipProfile.Lan, relay.Address, null));
+                (options.Table, options.TcpOnly, options.Profile, options.AdvertiseAddress, options.SilenceTimeout) =
+                    (table, true, GossipProfile.Lan, relay.Address, null));
             relay.ForwardTo(node.Id, node.Runtime.Transport.LocalEndpoint.ToIPEndPoint());
         }
 
         await WriteAsync(nodes[0]);
         var coordinator = await nodes.CoordinatorAsync();
         var others = nodes.Nodes.Where(node => node != coordinator).ToList();
-        await Awaiting.UntilAsync(async () => await coordinator.GetTableStatusAsync(Token) is { Diagnosis: "", Coordination: { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters } });
+        await Awaiting.UntilAsync(async () =>
+            await coordinator.GetTableStatusAsync(Token) is { Diagnosis: "", Coordination: { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters } });
 
         // The cut lasts until the coordinator has given up on the voter, and for several checks of the voters after that.
         links.Cut(coordinator.Id, others[0].Id);

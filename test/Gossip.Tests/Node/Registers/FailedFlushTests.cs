@@ -23,7 +23,8 @@ public sealed class FailedFlushTests
         var directory = Directory.CreateTempSubdirectory("gossip-flush-");
         try
         {
-            var (exitCode, output) = await ChildTest.RunAsync(typeof(FailedFlushTests), nameof(In_a_child_flushes_fail), (DirectoryVariable, directory.FullName));
+            var (exitCode, output) = await ChildTest.RunAsync(
+                typeof(FailedFlushTests), nameof(In_a_child_flushes_fail), (DirectoryVariable, directory.FullName));
             Assert.True(exitCode == 0, output);
 
             await using var node = await GossipNode.StartAsync(Options(directory.FullName), cancellationToken: Token);
@@ -71,7 +72,11 @@ public sealed class FailedFlushTests
         var version = (await node.Table.ReadAllAsync(Token)).Version;
 
         FailingFsync.InProcess(FailingFsync.InputOutputError);
-        Task[] writes = [node.Table.InsertRowAsync("after", new byte[1], version, cancellationToken: Token), node.Store.SetAsync("after", "value", cancellationToken: Token)];
+        Task[] writes =
+        [
+            node.Table.InsertRowAsync("after", new byte[1], version, cancellationToken: Token),
+            node.Store.SetAsync("after", "value", cancellationToken: Token),
+        ];
 
         await log.FirstAsync("does not vote on the table");
         await log.FirstAsync("does not vote on the store");

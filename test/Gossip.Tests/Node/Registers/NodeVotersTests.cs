@@ -34,7 +34,10 @@ public sealed class NodeVotersTests
         health = await CheckAsync(cluster["a"]);
         Assert.Contains(nameof(GossipNode.RemoveVoterAsync), health.Description, StringComparison.Ordinal);
         Assert.Contains("That leaves one voter", health.Description, StringComparison.Ordinal);
-        Assert.Contains("gossip table remove", await cluster.RunAsync(cluster["b"].GetHealthProblemsAsync(cluster.IdOf("a"), Token), Token), StringComparison.Ordinal);
+        Assert.Contains(
+            "gossip table remove",
+            await cluster.RunAsync(cluster["b"].GetHealthProblemsAsync(cluster.IdOf("a"), Token), Token),
+            StringComparison.Ordinal);
 
         cluster.Heal();
         await cluster.AdvanceAsync(Outage, Token);
@@ -91,7 +94,8 @@ public sealed class NodeVotersTests
     {
         await using var cluster = await StartAsync("a", "b", "c");
 
-        var serving = await Assert.ThrowsAsync<InvalidOperationException>(() => cluster.RunAsync(cluster["a"].RemoveVoterAsync(cluster.IdOf("c"), Token), Token));
+        var serving = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => cluster.RunAsync(cluster["a"].RemoveVoterAsync(cluster.IdOf("c"), Token), Token));
         Assert.Contains("Stop the node first", serving.Message, StringComparison.Ordinal);
 
         cluster.Cut("a");
@@ -174,7 +178,8 @@ public sealed class NodeVotersTests
     private static Task AwaitVotersAsync(GossipTestCluster cluster, string observer, params string[] voters)
     {
         var (node, expected) = (cluster[observer], voters.Select(cluster.IdOf).Order().ToList());
-        return cluster.UntilAsync(() => Has(node.TableOrNull!.Agreement.Voters) && Has(node.Coordination.Host?.Agreement.Voters), TimeSpan.FromSeconds(30), Token);
+        return cluster.UntilAsync(
+            () => Has(node.TableOrNull!.Agreement.Voters) && Has(node.Coordination.Host?.Agreement.Voters), TimeSpan.FromSeconds(30), Token);
 
         bool Has(Configuration? actual) => actual?.Acceptors.Select(static voter => voter.Node).SequenceEqual(expected) == true;
     }

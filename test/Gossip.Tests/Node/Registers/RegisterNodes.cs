@@ -13,7 +13,8 @@ internal static class RegisterNodes
     public static Task<HealthCheckResult> HealthAsync(this GossipTestCluster cluster, string name) =>
         cluster.RunAsync(new GossipHealthCheck(cluster[name]).CheckHealthAsync(new HealthCheckContext(), Token), Token);
 
-    public static Task<TableStatus> StatusAsync(this GossipTestCluster cluster, string name) => cluster.RunAsync(cluster[name].GetTableStatusAsync(Token), Token);
+    public static Task<TableStatus> StatusAsync(this GossipTestCluster cluster, string name) =>
+        cluster.RunAsync(cluster[name].GetTableStatusAsync(Token), Token);
 
     public static Task<long> CountAsync(this GossipTestCluster cluster, string name) =>
         cluster.RunAsync(cluster[name].Store.IncrementAsync("counter", cancellationToken: Token), Token);

@@ -91,7 +91,9 @@ public sealed class TableBadInputTests : IDisposable
     {
         if (OperatingSystem.IsWindows() || Environment.IsPrivilegedProcess)
         {
-            Skipping.Because("This process is privileged, as root is, or runs on Windows, so no permission keeps it from writing. Run the tests as another user to try this.");
+            Skipping.Because(
+                "This process is privileged, as root is, or runs on Windows, so no permission keeps it from writing. "
+                + "Run the tests as another user to try this.");
             return;
         }
 
@@ -141,7 +143,10 @@ public sealed class TableBadInputTests : IDisposable
         {
             await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Acceptors is [{ State: TableAcceptorState.Lost }]);
             node.TableOrNull!.Client.Timeout = ShortTimeout;
-            Assert.Contains("another copy of this node's data directory", (await Assert.ThrowsAsync<TableUnavailableException>(() => node.Table.ReadAllAsync(Token))).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "another copy of this node's data directory",
+                (await Assert.ThrowsAsync<TableUnavailableException>(() => node.Table.ReadAllAsync(Token))).Message,
+                StringComparison.Ordinal);
         }
 
         var error = await Assert.ThrowsAsync<TableStoreException>(() => StartAsync(options => options.Table!.DataDirectory = copy));

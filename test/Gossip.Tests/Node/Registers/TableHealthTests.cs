@@ -21,7 +21,9 @@ public sealed class TableHealthTests
         Assert.True(await node.Table.InsertRowAsync("row", new byte[1], (await node.Table.ReadAllAsync(Token)).Version, cancellationToken: Token));
 
         var status = await node.GetTableStatusAsync(Token);
-        Assert.True(status is { IsFounded: true, HasQuorum: true, IsVoter: true, IsCoordinator: true, Epoch: 1, KnownVersion: 1, Diagnosis: "" }, status.ToString());
+        Assert.True(
+            status is { IsFounded: true, HasQuorum: true, IsVoter: true, IsCoordinator: true, Epoch: 1, KnownVersion: 1, Diagnosis: "" },
+            status.ToString());
         var acceptor = Assert.Single(status.Acceptors);
         Assert.Equal(new TableAcceptor(node.Id, node.View.Local.Address, IsDurable: false, TableAcceptorState.Serving), acceptor);
         var data = (await CheckAsync(node)).Data;
@@ -61,7 +63,8 @@ public sealed class TableHealthTests
 
         GossipNode[] keepers = [.. cluster.Nodes.Where(node => node != observer)];
         await cluster.KillAsync(keepers[^1]);
-        await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)).Acceptors.All(voter => voter.State == (voter.Node == keepers[^1].Id ? TableAcceptorState.Missing : TableAcceptorState.Serving)));
+        await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)).Acceptors.All(
+            voter => voter.State == (voter.Node == keepers[^1].Id ? TableAcceptorState.Missing : TableAcceptorState.Serving)));
         await Awaiting.UntilAsync(async () => (await CheckAsync(observer)).Status == HealthStatus.Degraded);
         var status = await observer.GetTableStatusAsync(Token);
         Assert.True(status.HasQuorum, status.ToString());
@@ -81,14 +84,16 @@ public sealed class TableHealthTests
         await using var nodes = await CoordinationNodes.StartAsync();
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var survivor = nodes[0];
-        await Awaiting.UntilAsync(async () => (await survivor.GetCoordinationStatusAsync(Token)) is { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters });
+        await Awaiting.UntilAsync(
+            async () => (await survivor.GetCoordinationStatusAsync(Token)) is { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters });
         await Awaiting.UntilAsync(async () => (await CheckAsync(survivor)).Status == HealthStatus.Healthy);
         foreach (var node in nodes.Nodes.Skip(1).ToArray())
         {
             await nodes.KillAsync(node);
         }
 
-        await Awaiting.UntilAsync(async () => !(await survivor.GetTableStatusAsync(Token)).HasQuorum && !(await survivor.GetCoordinationStatusAsync(Token))!.HasQuorum);
+        await Awaiting.UntilAsync(
+            async () => !(await survivor.GetTableStatusAsync(Token)).HasQuorum && !(await survivor.GetCoordinationStatusAsync(Token))!.HasQuorum);
         await survivor.TableRecovery.RecoverAsync(Token);
         var health = await CheckAsync(survivor);
         Assert.True(await survivor.GetTableStatusAsync(Token) is { HasQuorum: true, Coordination: { HasQuorum: false, Diagnosis.Length: > 0 } });

@@ -36,7 +36,8 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     public async Task Two_of_three_expected_nodes_bootstrap_one_table()
     {
         var first = await FounderAsync(0);
-        await Awaiting.UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 initial nodes are present, and 2 are needed", StringComparison.Ordinal));
+        await Awaiting.UntilAsync(async () =>
+            (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 initial nodes are present, and 2 are needed", StringComparison.Ordinal));
 
         var second = await FounderAsync(1);
         await Awaiting.UntilAsync(async () => (await second.GetTableStatusAsync(Token)).IsFounded && (await first.GetTableStatusAsync(Token)).IsFounded);
@@ -76,7 +77,8 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     {
         var addresses = await FreeAddressesAsync(Founders);
         var seeds = await Task.WhenAll(addresses.Select(address => SeedAsync(address, addresses)));
-        await Awaiting.UntilAsync(async () => (await Task.WhenAll(seeds.Select(seed => seed.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
+        await Awaiting.UntilAsync(async () =>
+            (await Task.WhenAll(seeds.Select(seed => seed.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
         var reader = await ReaderAsync(isDurable: false);
         await WriteAsync(reader, "before");
         Assert.Equal(["before"], await KeysAsync(reader));
@@ -85,7 +87,8 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         await Task.WhenAll(seeds.Select(_cluster.KillAsync));
         await Task.WhenAll(addresses.Select(address => SeedAsync(address, addresses)));
 
-        await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(HistoryIdAsync))).All(historyId => historyId.Parent == before.Incarnation));
+        await Awaiting.UntilAsync(
+            async () => (await Task.WhenAll(_cluster.Nodes.Select(HistoryIdAsync))).All(historyId => historyId.Parent == before.Incarnation));
         Assert.Equal(["before"], await KeysAsync(reader));
     }
 
@@ -96,7 +99,8 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var addresses = await FreeAddressesAsync(1);
         var seed = await SeedAsync(addresses[0], addresses);
         GossipNode[] others = [await _cluster.AddAsync(Voter), await _cluster.AddAsync(Voter)];
-        await Awaiting.UntilAsync(async () => (await Task.WhenAll(others.Select(other => other.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: 3 }));
+        await Awaiting.UntilAsync(async () =>
+            (await Task.WhenAll(others.Select(other => other.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: 3 }));
         await WriteAsync(others[0], "before");
         var before = await HistoryIdAsync(others[0]);
 
@@ -165,7 +169,8 @@ public sealed class TableSuccessionTests : IAsyncDisposable
             voters[i] = await FounderAsync(i, isDurable);
         }
 
-        await Awaiting.UntilAsync(async () => (await Task.WhenAll(voters.Select(voter => voter.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
+        await Awaiting.UntilAsync(async () => (await Task.WhenAll(voters.Select(voter => voter.GetTableStatusAsync(Token)))).All(
+            status => status is { IsVoter: true, Acceptors.Length: Founders }));
         var reader = await ReaderAsync(isDurable);
         await Awaiting.UntilAsync(async () => (await reader.GetTableStatusAsync(Token)).Acceptors.Length == Founders);
         return (voters, reader);
@@ -226,9 +231,12 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         return before.Version.Number + 1;
     }
 
-    private static async Task<string[]> KeysAsync(GossipNode node) => [.. (await node.Table.ReadAllAsync(Token)).Rows.Select(row => row.Key).Order(StringComparer.Ordinal)];
+    private static async Task<string[]> KeysAsync(GossipNode node) =>
+        [.. (await node.Table.ReadAllAsync(Token)).Rows.Select(row => row.Key).Order(StringComparer.Ordinal)];
 
-    private static Task<HistoryId> HistoryIdAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.HistoryId, Token);
+    private static Task<HistoryId> HistoryIdAsync(GossipNode node) =>
+        node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.HistoryId, Token);
 
-    private static Task<string?> SupersessionAsync(GossipNode node) => node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.Diagnosis.DescribeSupersedingRegister(), Token);
+    private static Task<string?> SupersessionAsync(GossipNode node) =>
+        node.TableOrNull!.Agreement.Pump.InvokeAsync(static (engine, _) => engine.Diagnosis.DescribeSupersedingRegister(), Token);
 }

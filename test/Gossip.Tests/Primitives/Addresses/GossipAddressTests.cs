@@ -152,7 +152,10 @@ public sealed class GossipAddressTests
     [InlineData("7000", 7000)]
     [InlineData("*", GossipAddress.DefaultPort)]
     public void Bind_address_without_a_host_is_refused_with_the_right_spelling(string text, int port) =>
-        Assert.Contains($"write 0.0.0.0:{port} for all addresses", Assert.Throws<GossipAddressException>(() => GossipAddress.ParseBind(text)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"write 0.0.0.0:{port} for all addresses",
+            Assert.Throws<GossipAddressException>(() => GossipAddress.ParseBind(text)).Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public void Address_distinguishes_services_urls_and_sockets()

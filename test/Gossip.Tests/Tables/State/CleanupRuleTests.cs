@@ -62,7 +62,8 @@ public sealed class CleanupRuleTests
             Update(cluster, "a", value: 1);
             clock.Advance(TimeSpan.FromSeconds(1));
         });
-        var error = await Assert.ThrowsAsync<TableUnavailableException>(() => cluster.Client.CleanupDefunctAsync(Noon, _ => Noon.AddDays(-1), cancellationToken: Token));
+        var error = await Assert.ThrowsAsync<TableUnavailableException>(
+            () => cluster.Client.CleanupDefunctAsync(Noon, _ => Noon.AddDays(-1), cancellationToken: Token));
         Assert.False(error.MayHaveHappened);
         Assert.Single(cluster.Register.Table.Rows);
     }
@@ -86,7 +87,9 @@ public sealed class CleanupRuleTests
     }
 
     private static void Insert(MemoryTableCluster cluster, string key) =>
-        Assert.Equal(TableOutcome.Done, cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, key, new byte[] { 0 }, IsTerminal: true, Floor: 0)).Outcome);
+        Assert.Equal(
+            TableOutcome.Done,
+            cluster.Register.Decide(new InsertRow(cluster.Register.Table.Version, key, new byte[] { 0 }, IsTerminal: true, Floor: 0)).Outcome);
 
     private static void Update(MemoryTableCluster cluster, string key, byte value) =>
         Assert.Equal(TableOutcome.Done, cluster.Register.Decide(

@@ -13,7 +13,9 @@ public sealed class TableStateTests
         new UpdateRow(new TableVersion(3, 4), "key", 2, "row"u8.ToArray(), IsTerminal: false),
         new RemoveRows([("a", 1), ("b", 2)]),
         new ClearTable(),
-        new RestoreTable(new TableVersion(3, 4), [("a", new StoredRow("row"u8.ToArray(), 2, IsTerminal: true)), ("b", new StoredRow(default, 3, IsTerminal: false))]),
+        new RestoreTable(
+            new TableVersion(3, 4),
+            [("a", new StoredRow("row"u8.ToArray(), 2, IsTerminal: true)), ("b", new StoredRow(default, 3, IsTerminal: false))]),
     ];
 
     [Fact]

@@ -28,7 +28,8 @@ internal static class TlsStranger
             {
                 ApplicationProtocols = [new("gossip/1")],
                 CertificateChainPolicy = policy,
-                RemoteCertificateValidationCallback = static (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
+                RemoteCertificateValidationCallback = static (_, _, _, errors) =>
+                    (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
             },
             TestContext.Current.CancellationToken);
         return stream;

@@ -48,7 +48,9 @@ internal sealed class RegisterLedger
 
     public bool HasDamagedTable { get; private set; }
 
-    /// <summary>Whether all members have <see cref="TableFounding.Never"/>, and no operator recovers the cluster. No register may then replace another.</summary>
+    /// <summary>
+    /// Whether all members have <see cref="TableFounding.Never"/>, and no operator recovers the cluster. No register may then replace another.
+    /// </summary>
     public bool IsProtected { get; set; }
 
     /// <summary>Whether an operator has begun to repair the cluster.</summary>
@@ -88,7 +90,8 @@ internal sealed class RegisterLedger
 
     public void Observe()
     {
-        foreach (var stopped in _replicas.Where(static replica => replica is { Copy: not null, Process: { Disk: null, HasCrashed: false, Ended.IsCompleted: true } }))
+        foreach (var stopped in _replicas.Where(
+            static replica => replica is { Copy: not null, Process: { Disk: null, HasCrashed: false, Ended.IsCompleted: true } }))
         {
             _copiesAtStops.Add((_world.Time.Now, stopped.Copy!));
         }
@@ -147,7 +150,8 @@ internal sealed class RegisterLedger
         var (now, parent) = (_world.Time.Now, _registers.GetValueOrDefault(historyId.Parent));
         var since = (parent is null ? creator.Process.StartedAt : now) - Margin;
         var isSeparated = _faults.CountSince(since, FaultKinds.Separating) > 0;
-        var near = _replicas.FindAll(other => !isSeparated && other.IsTable == creator.IsTable && other.Process is { IsRunning: true, Node.Options.Client: false });
+        var near = _replicas.FindAll(
+            other => !isSeparated && other.IsTable == creator.IsTable && other.Process is { IsRunning: true, Node.Options.Client: false });
         var register = new RegisterRecord(creator.IsTable, voters) { HistoryId = historyId, CreatedAt = now, IsOfOperator = HasOperator };
         var predecessors = _registers.Values.Where(other => parent is null || other == parent);
         register.EarlierCounter = predecessors.Select(static other => Math.Max(other.Counter, other.EarlierCounter)).DefaultIfEmpty().Max();
@@ -201,7 +205,9 @@ internal sealed class RegisterLedger
         }
     }
 
-    /// <summary>Gets the counter in the latest copy of a register or else of its nearest ancestor. A pod that stopped cleanly must have handed its copy over.</summary>
+    /// <summary>
+    /// Gets the counter in the latest copy of a register or else of its nearest ancestor. A pod that stopped cleanly must have handed its copy over.
+    /// </summary>
     private long FindBestCounter(Guid incarnation, List<Replica> members)
     {
         var handedOver = _copiesAtStops.Where(stop => stop.Copy.HistoryId.Incarnation == incarnation

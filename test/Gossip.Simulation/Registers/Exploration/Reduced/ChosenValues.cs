@@ -51,8 +51,9 @@ internal sealed class ChosenValues
 /// <summary>The acceptors that accepted a value in a ballot, as bits.</summary>
 internal readonly record struct OpenVote(Ballot Ballot, RegisterValue Value, int Voters)
 {
-    public bool IsFor(in OpenVote other) => Ballot == other.Ballot && Value.Position == other.Value.Position && Value.Configuration.Epoch == other.Value.Configuration.Epoch
-        && ChosenValues.Texts(Value).SequenceEqual(ChosenValues.Texts(other.Value));
+    public bool IsFor(in OpenVote other) =>
+        Ballot == other.Ballot && Value.Position == other.Value.Position && Value.Configuration.Epoch == other.Value.Configuration.Epoch
+            && ChosenValues.Texts(Value).SequenceEqual(ChosenValues.Texts(other.Value));
 }
 
 /// <summary>The latest chosen value, which contains all earlier ones, and the votes for other values. Immutable.</summary>
@@ -99,5 +100,6 @@ internal sealed record ChosenSoFar(RegisterValue Latest, ImmutableArray<OpenVote
         return new ChosenSoFar(latest, forgets ? open.RemoveAll(other => values.IsIn(other.Value, latest)) : open);
     }
 
-    private static string Describe(RegisterValue value) => $"{value.Position} of epoch {value.Configuration.Epoch} with {string.Join(' ', ChosenValues.Texts(value)!)}";
+    private static string Describe(RegisterValue value) =>
+        $"{value.Position} of epoch {value.Configuration.Epoch} with {string.Join(' ', ChosenValues.Texts(value)!)}";
 }

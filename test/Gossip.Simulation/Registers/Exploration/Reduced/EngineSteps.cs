@@ -37,7 +37,9 @@ internal sealed class EngineSteps
         _unpromisedKeys = new StateKey(reductions, Names) { HasTimeouts = bounds.Ticks > 0, HasEpochs = bounds.Reconfigurations > 0, IgnoresPromises = true };
         Acceptors = new(Renamings.Length, (part, i) => _keys.Of(Renamings[i], part.Port, Restarted(part).Port));
         Proposers = new(Renamings.Length, (part, i) => _keys.Of(Renamings[i], part.Proposer, part.Asked));
-        Requests = new(Renamings.Length, (sent, i) => _keys.Of(Renamings[i], sent.Proposer, Renamings[i][sent.Acceptor], Told(sent.Request), sent.Belongs, sent.IsSpent));
+        Requests = new(
+            Renamings.Length,
+            (sent, i) => _keys.Of(Renamings[i], sent.Proposer, Renamings[i][sent.Acceptor], Told(sent.Request), sent.Belongs, sent.IsSpent));
         Replies = new(Renamings.Length, (sent, i) => _keys.Of(Renamings[i], sent.Proposer, Renamings[i][sent.Acceptor], sent.Reply, sent.Belongs));
         Chosen = new(Renamings.Length, (chosen, i) => KeyOf(chosen, Renamings[i]));
     }
@@ -98,9 +100,14 @@ internal sealed class EngineSteps
             return Acceptors.Add(acceptor);
         }).ToArray();
         var proposers = Enumerable.Range(0, _bounds.Proposers).Select(i =>
-            Act(i, new ExploredProposer(new NodeInstance(new NodeId((ulong)i + 1), 1)), proposer => proposer.Follow(Instant.Zero, opening.GetRegisterId(default), opening.Configuration, opening))).ToArray();
+            Act(
+                i,
+                new ExploredProposer(new NodeInstance(new NodeId((ulong)i + 1), 1)),
+                proposer => proposer.Follow(Instant.Zero, opening.GetRegisterId(default), opening.Configuration, opening)))
+                .ToArray();
         Probes = [.. Enumerable.Range(0, _bounds.Proposers).Select(p => (int[])[.. seats.Select((seat, a) =>
-            Requests.Add(new SentRequest(p, a, new Query(Position.None, WantsDelta: false) { Register = opening.GetRegisterId(default), To = seat }, Belonging.Past)))])];
+            Requests.Add(new SentRequest(
+                p, a, new Query(Position.None, WantsDelta: false) { Register = opening.GetRegisterId(default), To = seat }, Belonging.Past)))])];
         return (acceptors, proposers, Chosen.Add(new ChosenSoFar(opening, [])));
     }
 
@@ -115,7 +122,8 @@ internal sealed class EngineSteps
             _unpromised.Add(null);
         }
 
-        return _unpromised[acceptor] ??= [.. Renamings.Select(renaming => _unpromisedKeys.Of(renaming, nameof(UnpromisedKeys), Acceptors[acceptor].Port, Restarted(Acceptors[acceptor]).Port))];
+        return _unpromised[acceptor] ??= [.. Renamings.Select(
+            renaming => _unpromisedKeys.Of(renaming, nameof(UnpromisedKeys), Acceptors[acceptor].Port, Restarted(Acceptors[acceptor]).Port))];
     }
 
     /// <summary>Gets the keys of an acceptor whose answers no longer matter. They contain only its name and its epoch.</summary>
@@ -169,7 +177,8 @@ internal sealed class EngineSteps
         var vote = (sent.Request, reply) switch
         {
             (Accept accept, Accepted) => new OpenVote(accept.Ballot, part.Port.Acceptor.Value!, 1 << sent.Acceptor),
-            (Install { Accepted.IsNone: false } install, Installed) when part.Port.Acceptor.AcceptedBallot == install.Accepted => new OpenVote(install.Accepted, part.Port.Acceptor.Value!, 1 << sent.Acceptor),
+            (Install { Accepted.IsNone: false } install, Installed) when part.Port.Acceptor.AcceptedBallot == install.Accepted =>
+                new OpenVote(install.Accepted, part.Port.Acceptor.Value!, 1 << sent.Acceptor),
             _ => (OpenVote?)null,
         };
         var given = new SentReply(sent.Proposer, sent.Acceptor, reply with { Tag = 0 }, sent.Belongs);
@@ -188,7 +197,8 @@ internal sealed class EngineSteps
         if (!_heard.TryGetValue(key, out var acted))
         {
             var sent = Replies[reply];
-            acted = _heard[key] = Act(sent.Proposer, Proposers[proposer], engine => engine.OnReply(Instant.Zero, sent.Reply with { Tag = TagOf(engine, sent.Belongs) }));
+            acted = _heard[key] =
+                Act(sent.Proposer, Proposers[proposer], engine => engine.OnReply(Instant.Zero, sent.Reply with { Tag = TagOf(engine, sent.Belongs) }));
         }
 
         return acted;
@@ -212,7 +222,9 @@ internal sealed class EngineSteps
     {
         if (!_ticked.TryGetValue(proposer, out var acted))
         {
-            acted = _ticked[proposer] = Proposers[proposer].Proposer.NextDeadline < Instant.Never ? Act(index, Proposers[proposer], engine => engine.OnTick(engine.NextDeadline)) : null;
+            acted = _ticked[proposer] = Proposers[proposer].Proposer.NextDeadline < Instant.Never
+                ? Act(index, Proposers[proposer], engine => engine.OnTick(engine.NextDeadline))
+                : null;
         }
 
         return acted;
@@ -275,7 +287,8 @@ internal sealed class EngineSteps
         }
     }
 
-    private bool IsVoid(int acceptor, int request) => Handle(acceptor, request) is var handled && (handled.IsMoved || (handled.IsTagged && handled.Acceptor == acceptor));
+    private bool IsVoid(int acceptor, int request) =>
+        Handle(acceptor, request) is var handled && (handled.IsMoved || (handled.IsTagged && handled.Acceptor == acceptor));
 
     private static ExploredAcceptor Restarted(ExploredAcceptor part)
     {
@@ -306,7 +319,8 @@ internal sealed class EngineSteps
 
     private static IEnumerable<ImmutableArray<int>> Orders(int[] items) => items.Length == 0
         ? [[]]
-        : items.SelectMany(first => Orders([.. items.Where(item => item != first)]).Select(rest => rest.Insert(0, first))).OrderBy(order => !order.SequenceEqual(items));
+        : items.SelectMany(first => Orders([.. items.Where(item => item != first)]).Select(rest => rest.Insert(0, first)))
+            .OrderBy(order => !order.SequenceEqual(items));
 
     private UInt128 KeyOf(ChosenSoFar chosen, int[] renaming)
     {
@@ -344,7 +358,12 @@ internal sealed class EngineSteps
             if (engine.WaitingCount == 0 && part.Asked < _bounds.Operations)
             {
                 var text = Encoding.ASCII.GetBytes($"{index}.{++part.Asked}");
-                engine.Submit(Instant.Zero, new Ticket(part.Asked), new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text), Instant.Never, takeOver: true);
+                engine.Submit(
+                    Instant.Zero,
+                    new Ticket(part.Asked),
+                    new Change(new ChangeId(new NodeInstance(new NodeId((ulong)index + 1), 1), (ulong)part.Asked), 1, text),
+                    Instant.Never,
+                    takeOver: true);
             }
             else if (ProposerFields.Phase(engine) == ProposerPhase.Idle && engine.NextDeadline < Instant.Never)
             {
@@ -365,13 +384,15 @@ internal sealed class EngineSteps
             index,
             Names.IndexOf(request.To),
             Plain(request),
-            request.Tag == ProposerFields.Tag(engine) ? Belonging.Phase : request.Tag == ProposerFields.StageTag(engine) ? Belonging.Staging : Belonging.Past))).ToArray();
+            request.Tag == ProposerFields.Tag(engine) ? Belonging.Phase : request.Tag == ProposerFields.StageTag(engine) ? Belonging.Staging : Belonging.Past)))
+                .ToArray();
         var settled = part.Outbox.Outcomes.ToArray();
         part.Outbox.Clear();
         return new Acted(
             Proposers.Add(part),
             requests,
-            requests.Any(request => !Requests[request].IsRead) || settled.Length > 0 || phase != ProposerFields.Phase(engine) || tag != ProposerFields.Tag(engine),
+            requests.Any(request => !Requests[request].IsRead) || settled.Length > 0
+            || phase != ProposerFields.Phase(engine) || tag != ProposerFields.Tag(engine),
             tag != ProposerFields.Tag(engine),
             stageTag != ProposerFields.StageTag(engine),
             settled);

@@ -29,15 +29,18 @@ internal sealed record SentRequest(int Proposer, int Acceptor, AcceptorRequest R
     public bool IsProbe => Request is Query && Belongs == Belonging.Past;
 
     /// <summary>Whether it proposes a value that ends the epoch.</summary>
-    public bool IsSeal => Request is Accept accept && (accept.Delta.Full?.NextConfiguration is not null || accept.Delta.Batches.Any(batch => !batch.Seal.IsEmpty));
+    public bool IsSeal =>
+        Request is Accept accept && (accept.Delta.Full?.NextConfiguration is not null || accept.Delta.Batches.Any(batch => !batch.Seal.IsEmpty));
 
     /// <summary>Whether it does not change later answers of the acceptor.</summary>
     public bool IsRead => Request is Query or Stage;
 
     /// <summary>Gets this request after the end of its phase. Its reply no longer matters, so the value that the proposer knows is removed.</summary>
-    public SentRequest Past() => this with { Request = Request is Prepare prepare ? prepare with { Known = Position.None } : Request, Belongs = Belonging.Past };
+    public SentRequest Past() =>
+        this with { Request = Request is Prepare prepare ? prepare with { Known = Position.None } : Request, Belongs = Belonging.Past };
 
-    public SentRequest Probe() => this with { Request = new Query(Position.None, WantsDelta: false) { Register = Request.Register, To = Request.To }, Belongs = Belonging.Past };
+    public SentRequest Probe() =>
+        this with { Request = new Query(Position.None, WantsDelta: false) { Register = Request.Register, To = Request.To }, Belongs = Belonging.Past };
 
     public override string ToString() => $"p{Proposer}->a{Acceptor} {Request.GetType().Name} {Ballot} ({Belongs}{(IsSpent ? ", again" : "")})";
 }

@@ -50,9 +50,14 @@ internal sealed class ReducedExploration
 
     public ViolationException? Violation { get; private set; }
 
-    public string Parts => string.Create(CultureInfo.InvariantCulture, $"{_steps.Acceptors.Count} acceptors, {_steps.Proposers.Count} proposers, {_steps.Requests.Count} requests, {_steps.Replies.Count} replies, {_steps.Chosen.Count} chosen");
+    public string Parts =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{_steps.Acceptors.Count} acceptors, {_steps.Proposers.Count} proposers, {_steps.Requests.Count} requests, {_steps.Replies.Count} replies, "
+            + $"{_steps.Chosen.Count} chosen");
 
-    public static ReducedExploration Run(ExplorationBounds bounds, RegisterBug? bug = null, Reductions reductions = Reductions.All, Action<ReducedExploration>? progress = null)
+    public static ReducedExploration Run(
+        ExplorationBounds bounds, RegisterBug? bug = null, Reductions reductions = Reductions.All, Action<ReducedExploration>? progress = null)
     {
         var exploration = new ReducedExploration(bounds, bug ?? new RegisterBug(), reductions);
         try
@@ -67,7 +72,11 @@ internal sealed class ReducedExploration
         return exploration;
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{States} states, {Steps} steps, {(IsComplete ? "complete" : "not complete")}, {MostChosen} changes chosen, epoch {LastEpoch}, {Violation?.Message ?? "no violation"} ({Parts})");
+    public override string ToString() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{States} states, {Steps} steps, {(IsComplete ? "complete" : "not complete")}, {MostChosen} changes chosen, epoch {LastEpoch}, "
+            + $"{Violation?.Message ?? "no violation"} ({Parts})");
 
     private void Note(int chosen)
     {

@@ -200,7 +200,8 @@ internal sealed partial class ReducedWorlds
 
             ref readonly var sent = ref Facts(world[i]);
             ends |= sent.IsSeal;
-            if (sent.Proposer == index && (sent.Belongs == Belonging.Phase || (sent.Epoch > AcceptorOf(world[FirstAcceptor + sent.Acceptor]).Epoch && !sent.IsInstall)))
+            if (sent.Proposer == index
+                && (sent.Belongs == Belonging.Phase || (sent.Epoch > AcceptorOf(world[FirstAcceptor + sent.Acceptor]).Epoch && !sent.IsInstall)))
             {
                 return false;
             }

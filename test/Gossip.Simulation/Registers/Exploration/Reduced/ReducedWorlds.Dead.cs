@@ -112,7 +112,9 @@ internal sealed partial class ReducedWorlds
 
         var acceptor = _next[FirstAcceptor + sent.Acceptor];
         var handled = _steps.Handle(acceptor, message);
-        var isVoid = sent.Belongs == Belonging.Past && handled.IsTagged && (handled.Acceptor == acceptor || (sent.IsPrepare && IsLowest(sent.Acceptor, sent.Ballot, message)));
+        var isVoid = sent.Belongs == Belonging.Past
+            && handled.IsTagged
+            && (handled.Acceptor == acceptor || (sent.IsPrepare && IsLowest(sent.Acceptor, sent.Ballot, message)));
         isVoid |= IsRetired(sent.Acceptor) && IsForRetired(sent) && !(sent.IsAccept && MayStillCount(handled));
         if (!handled.IsMoved && !isVoid)
         {
@@ -188,7 +190,9 @@ internal sealed partial class ReducedWorlds
 
             ref readonly var other = ref Facts(message);
             if (other.Acceptor == acceptor && (other.IsAccept || other.IsPrepare) && other.Ballot < ballot
-                && (other.Belongs == Belonging.Phase || _steps.Handle(_next[FirstAcceptor + acceptor], message) is var handled && (handled.Acceptor != _next[FirstAcceptor + acceptor] || !handled.IsTagged)))
+                && (other.Belongs == Belonging.Phase
+                    || _steps.Handle(_next[FirstAcceptor + acceptor], message) is var handled
+                        && (handled.Acceptor != _next[FirstAcceptor + acceptor] || !handled.IsTagged)))
             {
                 return false;
             }

@@ -119,7 +119,8 @@ internal sealed partial class ReducedWorlds
             return; // it has no effect, or the proposer reads its effect from here
         }
 
-        if (sent.IsSpent && handled.Acceptor == world[acceptor] && _steps.Replies[handled.Reply].IsIdempotent && Array.IndexOf(world, ~handled.Reply, _firstMessage) >= 0)
+        if (sent.IsSpent && handled.Acceptor == world[acceptor] && _steps.Replies[handled.Reply].IsIdempotent
+            && Array.IndexOf(world, ~handled.Reply, _firstMessage) >= 0)
         {
             return; // this reply is already under way
         }
@@ -161,12 +162,15 @@ internal sealed partial class ReducedWorlds
         if (message < 0)
         {
             var sent = _steps.Replies[~message];
-            var isPast = sent.Proposer == index && ((acted.IsNewPhase && sent.Belongs == Belonging.Phase) || (acted.IsNewStaging && sent.Belongs == Belonging.Staging));
+            var isPast = sent.Proposer == index
+                && ((acted.IsNewPhase && sent.Belongs == Belonging.Phase) || (acted.IsNewStaging && sent.Belongs == Belonging.Staging));
             return isPast && !Has(Reductions.DeadMessages) ? ~_steps.Replies.Add(sent with { Belongs = Belonging.Past }) : isPast ? Gone : message;
         }
 
         ref readonly var facts = ref Facts(message);
-        return facts.Proposer == index && ((acted.IsNewPhase && facts.Belongs == Belonging.Phase) || (acted.IsNewStaging && facts.Belongs == Belonging.Staging)) ? facts.Past : message;
+        return facts.Proposer == index && ((acted.IsNewPhase && facts.Belongs == Belonging.Phase) || (acted.IsNewStaging && facts.Belongs == Belonging.Staging))
+            ? facts.Past
+            : message;
     }
 
     private void Check(int index, ProposalOutcome[] answers, RegisterValue latest)

@@ -54,7 +54,9 @@ internal sealed class ProposerFacts
         IsIdle = phase == ProposerPhase.Idle;
         IsResting = phase is ProposerPhase.Idle or ProposerPhase.Leading;
         IsReconfiguring = proposer.IsReconfiguring;
-        IsSealing = IsInstalling || (IsAccepting && ProposerFields.Proposed(proposer)!.NextConfiguration is not null) || (phase == ProposerPhase.Leading && ProposerFields.Value(proposer)!.NextConfiguration is not null);
+        IsSealing = IsInstalling
+            || (IsAccepting && ProposerFields.Proposed(proposer)!.NextConfiguration is not null)
+            || (phase == ProposerPhase.Leading && ProposerFields.Value(proposer)!.NextConfiguration is not null);
         IsStaging = IsReconfiguring && !ProposerFields.IsSealDue(proposer);
         IsDone = IsResting && !IsReconfiguring && part.Asked == operations && proposer.WaitingCount == 0;
         Epoch = proposer.Register.Epoch;

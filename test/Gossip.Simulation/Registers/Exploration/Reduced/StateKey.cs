@@ -41,7 +41,11 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     /// Fields of a proposer that influence no message and no answer in an exploration. The known coordinator matters only to clients that do not insist.
     /// Sessions and pauses end after times that do not pass here.
     /// </summary>
-    private static readonly HashSet<FieldInfo> DeadInProposers = [.. Existing<BatchBuilder>("_sessions"), .. Existing<Rivals>("Leader", "Rival", "LeaderSeenAt", "NotBefore", "_backoff")];
+    private static readonly HashSet<FieldInfo> DeadInProposers =
+    [
+        .. Existing<BatchBuilder>("_sessions"),
+        .. Existing<Rivals>("Leader", "Rival", "LeaderSeenAt", "NotBefore", "_backoff"),
+    ];
 
     /// <summary>Tags are only compared, and <see cref="Belonging"/> replaces them.</summary>
     private static readonly HashSet<FieldInfo> Tags = [.. Existing<ProposerState>("Tag", "_lastTag", "Now"), .. Existing<VoterChange>("StageTag")];
@@ -84,7 +88,8 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
         return [.. fields];
     });
 
-    public static FieldInfo FieldOf(Type type, string name) => Array.Find(FieldsOf(type), field => field.Name == name) ?? throw new MissingFieldException(type.Name, name);
+    public static FieldInfo FieldOf(Type type, string name) =>
+        Array.Find(FieldsOf(type), field => field.Name == name) ?? throw new MissingFieldException(type.Name, name);
 
     private static FieldInfo Field<T>(string name) => FieldOf(typeof(T), name[0] == '_' ? name : $"<{name}>k__BackingField");
 
@@ -112,7 +117,9 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
                 && !(field == PromisedBallot && IgnoresPromises);
         }
 
-        if (ProposerFields.IsLink(field) || Tags.Contains(field) || (reductions.HasFlag(Reductions.DeadFields) && (DeadInProposers.Contains(field) || (!HasTimeouts && Clocks.Contains(field)))))
+        if (ProposerFields.IsLink(field)
+            || Tags.Contains(field)
+            || (reductions.HasFlag(Reductions.DeadFields) && (DeadInProposers.Contains(field) || (!HasTimeouts && Clocks.Contains(field)))))
         {
             return false;
         }
@@ -132,7 +139,8 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
             return false;
         }
 
-        // A proposer reads the last chosen value to inform acceptors of an epoch, or to start a reconfiguration. In the first epoch all acceptors are informed, and only the first proposer starts a reconfiguration.
+        // A proposer reads the last chosen value to inform acceptors of an epoch, or to start a reconfiguration.
+        // In the first epoch all acceptors are informed, and only the first proposer starts a reconfiguration.
         return !reductions.HasFlag(Reductions.DeadFields)
             || (field == ProposerValue && !reductions.HasFlag(Reductions.Encodings))
             || (!(field == ChosenValue && proposer.Register.Epoch == 1 && !(HasEpochs && ProposerFields.Self(proposer).Id.LowBits == 1))
@@ -210,7 +218,8 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     private void WriteAll(ArrayBufferWriter<byte> to, IEnumerable items, int[] renaming)
     {
         // The proposer also reads the first promise, so their order counts.
-        var isOrdered = items is Dictionary<AcceptorId, (Ballot, RegisterValue, RoundNote?)> || !(items is IDictionary || (items.GetType().IsGenericType && items.GetType().GetGenericTypeDefinition() == typeof(HashSet<>)));
+        var isOrdered = items is Dictionary<AcceptorId, (Ballot, RegisterValue, RoundNote?)>
+            || !(items is IDictionary || (items.GetType().IsGenericType && items.GetType().GetGenericTypeDefinition() == typeof(HashSet<>)));
         var parts = new List<byte[]>();
         foreach (var element in items)
         {

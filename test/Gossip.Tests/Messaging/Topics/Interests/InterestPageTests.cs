@@ -132,7 +132,8 @@ public class InterestPageTests
             Assert.InRange(_copy.Count, Page, 2 * TopicLimits.MaxSubscriptions);
         }
 
-        static InterestPage PageOf(ulong version, int first) => InterestPage.List(version, Enumerable.Range(first, Page).Select(static i => new Interest($"{i}", null)));
+        static InterestPage PageOf(ulong version, int first) =>
+            InterestPage.List(version, Enumerable.Range(first, Page).Select(static i => new Interest($"{i}", null)));
     }
 
     [Theory]

@@ -181,7 +181,9 @@ public class InterestTests
         byte[][] golden =
         [
             new Publication("orders.eu.created", 300, MessagePayload.FromText("hello"), false, []).Encode().ToArray(),
-            new Publication("orders", 64, MessagePayload.FromBytes(new byte[20]), true, [new("billing", Ann.Id), new("mail", Bob.Id)]) { Origin = Bob }.Encode().ToArray(),
+            new Publication("orders", 64, MessagePayload.FromBytes(new byte[20]), true, [new("billing", Ann.Id), new("mail", Bob.Id)]) { Origin = Bob }
+                .Encode()
+                .ToArray(),
         ];
         var read = 0;
         Fuzz.Run("publication", golden, 4096, 64, input =>

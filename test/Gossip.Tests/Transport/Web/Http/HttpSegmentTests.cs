@@ -7,7 +7,8 @@ namespace Gossip.Tests.Transport.Web.Http;
 /// <summary>Tests the bytes of HTTP segments, which never change.</summary>
 public sealed class HttpSegmentTests
 {
-    private static readonly HttpSegment Push = new(HttpSegmentKind.Push, new UInt128(0x0011223344556677, 0x8899aabbccddeeff), 0x0102, IsLast: true, new byte[] { 0xca, 0xfe });
+    private static readonly HttpSegment Push =
+        new(HttpSegmentKind.Push, new UInt128(0x0011223344556677, 0x8899aabbccddeeff), 0x0102, IsLast: true, new byte[] { 0xca, 0xfe });
 
     [Fact]
     public void Segment_bytes_match_the_documentation() =>
