@@ -7,13 +7,15 @@ public sealed class LineLengthTests
 {
     private const int MaxLength = 160;
 
-    [Fact]
-    public void Lines_of_the_product_fit_a_wide_editor()
+    [Theory]
+    [InlineData("src")]
+    [InlineData("test")]
+    public void Lines_fit_a_wide_editor(string folder)
     {
-        var source = Path.Combine(RepositoryFile.Folder, "src");
+        var source = Path.Combine(RepositoryFile.Folder, folder);
         var files = Directory.GetFiles(source, "*.cs", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(source, file))
-            .Where(static file => !file.Split(Path.DirectorySeparatorChar).Contains("obj", StringComparer.Ordinal))
+            .Where(static file => !file.Split(Path.DirectorySeparatorChar).Any(static part => part is "bin" or "obj"))
             .ToList();
 
         Assert.NotEmpty(files);
