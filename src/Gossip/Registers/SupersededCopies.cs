@@ -1,5 +1,4 @@
 using Gossip.Agreement;
-using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Registers;
@@ -33,8 +32,7 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dis
         {
             if (!File.Exists(file))
             {
-                var writing = role.Export.WriteAsync(copy.State, file, node.TimeProvider.GetUtcNow());
-                await Strand.ResumeCall(writing, CancellationToken.None).ConfigureAwait(false);
+                await role.Export.WriteAsync(copy.State, file, node.TimeProvider.GetUtcNow()).ConfigureAwait(false);
                 AgreementLog.CopySetAside(node.Logger, role.Name, file);
             }
         }
@@ -47,5 +45,8 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dis
 
 /// <summary>Writes the state of a register in a form that an operator can use.</summary>
 /// <param name="Extension">The end of the file's name.</param>
-/// <param name="WriteAsync">Writes a state to a path, at a time. The file is durable and whole, or does not exist.</param>
+/// <param name="WriteAsync">
+/// Writes a state to a path, at a time. The file is durable and whole, or does not exist. It must complete on the calling thread, because votes wait for it,
+/// and must not depend on the thread pool.
+/// </param>
 internal sealed record RegisterExport(string Extension, Func<IRegisterState, string, DateTimeOffset, Task> WriteAsync);
