@@ -14,14 +14,14 @@ internal static class ManualRecovery
     /// </summary>
     public static async Task<TableSuccession?> RunAsync(AgreementHost host, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
-        var startedAt = time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(time);
         while (!await AnswersAsync(host, cancellationToken).ConfigureAwait(false))
         {
             try
             {
                 return await new TableRecovery(host).RecoverAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (TableRecoveryException) when (time.Since(startedAt) < timeout)
+            catch (TableRecoveryException) when (stopwatch.Elapsed < timeout)
             {
                 await Task.Delay(VoterRemoval.Pause, time, cancellationToken).ConfigureAwait(false);
             }

@@ -46,7 +46,7 @@ internal sealed class RegisterMetrics
     public async ValueTask<ClientResult> MeasureAsync(
         AgreementHost host, bool isChange, Action<AgreementEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var started = _node.TimeProvider.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(_node.TimeProvider);
         var tags = new TagList { _node.Meter.NodeTag, TagOf(host), { "gossip.operation", isChange ? "change" : "read" } };
         try
         {
@@ -59,7 +59,7 @@ internal sealed class RegisterMetrics
         }
         finally
         {
-            _operations.Record(_node.TimeProvider.Since(started).TotalSeconds, tags);
+            _operations.Record(stopwatch.Elapsed.TotalSeconds, tags);
         }
     }
 

@@ -15,9 +15,9 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(20);
 
     private readonly Lock _gate = new();
-    private Instant? _runningSince;
-    private Instant? _warnedAt;
-    private (Instant EndedAt, SlowFlush Flush)? _lastSlow;
+    private ValueStopwatch? _running;
+    private ValueStopwatch? _sinceWarning;
+    private (ValueStopwatch SinceEnd, SlowFlush Flush)? _lastSlow;
 
     /// <summary>The running write, if it has taken long so far, or else a recent slow write. Otherwise null.</summary>
     public SlowFlush? Latest
@@ -26,13 +26,13 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
         {
             lock (_gate)
             {
-                var running = _runningSince is { } start ? time.Since(start) : TimeSpan.Zero;
+                var running = _running is { } stopwatch ? stopwatch.Elapsed : TimeSpan.Zero;
                 if (running >= Limit)
                 {
                     return new SlowFlush(running, IsSingle: false); // this code runs, so the cause is the disk and not a paused process
                 }
 
-                return _lastSlow is { } last && time.Since(last.EndedAt) < Memory ? last.Flush : null;
+                return _lastSlow is { } last && last.SinceEnd.Elapsed < Memory ? last.Flush : null;
             }
         }
     }
@@ -46,7 +46,7 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
     {
         lock (_gate)
         {
-            _runningSince = time.GetInstant();
+            _running = ValueStopwatch.StartNew(time);
         }
     }
 
@@ -55,20 +55,20 @@ internal sealed class SlowFlushes(TimeProvider time, Action<TimeSpan> warn)
         TimeSpan duration;
         lock (_gate)
         {
-            duration = time.Since(_runningSince!.Value);
-            _runningSince = null;
+            duration = _running!.Value.Elapsed;
+            _running = null;
             if (duration < Limit)
             {
                 return;
             }
 
-            var followsAnother = _lastSlow is { } last && time.Since(last.EndedAt) - duration < Memory;
-            _lastSlow = (time.GetInstant(), new SlowFlush(duration, IsSingle: !followsAnother));
+            var followsAnother = _lastSlow is { } last && last.SinceEnd.Elapsed - duration < Memory;
+            _lastSlow = (ValueStopwatch.StartNew(time), new SlowFlush(duration, IsSingle: !followsAnother));
         }
 
-        if (_warnedAt is not { } warnedAt || time.Since(warnedAt) >= Memory)
+        if (_sinceWarning is not { } sinceWarning || sinceWarning.Elapsed >= Memory)
         {
-            _warnedAt = time.GetInstant();
+            _sinceWarning = ValueStopwatch.StartNew(time);
             warn(duration);
         }
     }

@@ -206,7 +206,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
     private async ValueTask RetryAsync(Func<ValueTask> write)
     {
         var isReported = false;
-        var startedAt = _scheduler.Time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(_scheduler.Time);
         var delay = RetryMin;
         while (true)
         {
@@ -218,7 +218,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
             catch (TableStoreException e) when (e.Failure == TableStoreFailure.Unwritable && !_closing.IsCancellationRequested)
             {
                 var isDiskFailing = e.InnerException is DiskFlushException or CheckpointException;
-                if (!isReported && (isDiskFailing || _scheduler.Time.Since(startedAt) >= FailureTimeout))
+                if (!isReported && (isDiskFailing || stopwatch.Elapsed >= FailureTimeout))
                 {
                     isReported = true;
                     onConditionChanged(new DiskCondition(e, IsPermanent: false));

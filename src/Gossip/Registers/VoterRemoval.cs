@@ -28,10 +28,10 @@ internal static class VoterRemoval
 
         foreach (var host in registers)
         {
-            var startedAt = time.GetInstant();
+            var stopwatch = ValueStopwatch.StartNew(time);
             while (await host.Pump.InvokeAsync((engine, _) => engine.RequestRemoval(node), cancellationToken).ConfigureAwait(false))
             {
-                if (time.Since(startedAt) >= timeout)
+                if (stopwatch.Elapsed >= timeout)
                 {
                     throw host.Role.CreateUnavailableException(
                         $"Node {node.DisplayName} was still a voter of the {host.Role.Name} after {timeout}. It may have returned, "

@@ -92,10 +92,10 @@ internal sealed class TableClient : ITableClient
     /// <returns>The hidden row that is in the table afterwards: the existing one, or the one just added.</returns>
     public async Task<ReadOnlyMemory<byte>> GetOrAddHiddenRowAsync(ReadOnlyMemory<byte> row, CancellationToken cancellationToken)
     {
-        var start = _time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(_time);
         while (true)
         {
-            var value = await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+            var value = await _register.ReadAsync(GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false);
             if (FindHiddenRow(value) is { } found)
             {
                 return found.Value;
@@ -151,10 +151,10 @@ internal sealed class TableClient : ITableClient
         DateTimeOffset before, Func<TableRow, DateTimeOffset?>? lastSign, TableCleanupScope scope, CancellationToken cancellationToken)
     {
         var rule = new CleanupRule(before, lastSign, scope);
-        var start = _time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(_time);
         while (true)
         {
-            var table = await ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+            var table = await ReadAsync(GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false);
             var rows = rule.SelectRows(table);
             if (rows.IsEmpty)
             {
@@ -162,7 +162,7 @@ internal sealed class TableClient : ITableClient
             }
 
             // Rows that changed since the read are not removed. If that leaves nothing to remove, the loop reads and evaluates the rows again.
-            var result = await ChangeAsync(new RemoveRows(rows), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+            var result = await ChangeAsync(new RemoveRows(rows), GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false);
             if (result.Outcome == TableOutcome.Done)
             {
                 return true;
@@ -245,7 +245,7 @@ internal sealed class TableClient : ITableClient
     private async Task<TableVersion?> WriteAsync(TableChange change, TableVersion expected, string key, int length, CancellationToken cancellationToken)
     {
         ThrowIfStopped();
-        var start = _time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(_time);
         var body = TableFormat.Encode(change);
         if (!await EnterWriteQueueAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))
         {
@@ -258,7 +258,7 @@ internal sealed class TableClient : ITableClient
         try
         {
             // A long wait in the write queue can use up the timeout. Send the request anyway: if it times out, its error names the members that do not answer.
-            var remaining = Timeout - _time.Since(start);
+            var remaining = Timeout - stopwatch.Elapsed;
             result = await ChangeAsync(change, body, remaining > MinTimeout ? remaining : MinTimeout, cancellationToken).ConfigureAwait(false);
             currentStamp = result.Version.Stamp;
         }
@@ -318,9 +318,9 @@ internal sealed class TableClient : ITableClient
             "Remove defunct rows with CleanupDefunctAsync, or store less in each row.");
     }
 
-    private TimeSpan GetRemainingTime(Instant start)
+    private TimeSpan GetRemainingTime(ValueStopwatch stopwatch)
     {
-        var remaining = Timeout - _time.Since(start);
+        var remaining = Timeout - stopwatch.Elapsed;
         return remaining > TimeSpan.Zero
             ? remaining
             : throw new TableUnavailableException(
@@ -351,16 +351,16 @@ internal sealed class TableClient : ITableClient
     /// </summary>
     private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
     {
-        var start = _time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(_time);
         var hasRemoved = false;
         try
         {
             while (true)
             {
                 ThrowIfStopped();
-                var table = (TableState)(await _register.ReadAsync(GetRemainingTime(start), cancellationToken).ConfigureAwait(false)).State;
+                var table = (TableState)(await _register.ReadAsync(GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false)).State;
                 var rows = table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp));
-                var result = await ChangeAsync(new RemoveRows([.. rows]), GetRemainingTime(start), cancellationToken).ConfigureAwait(false);
+                var result = await ChangeAsync(new RemoveRows([.. rows]), GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false);
                 hasRemoved |= result.Outcome == TableOutcome.Done;
                 var ownCommits = result.Outcome == TableOutcome.Done ? 1 : 0;
                 if (result.Version.Stamp <= table.Version.Stamp + ownCommits)

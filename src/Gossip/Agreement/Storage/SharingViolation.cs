@@ -24,14 +24,14 @@ internal static class SharingViolation
     /// <summary>Retries an operation for up to three seconds while another process uses the file.</summary>
     public static async Task<T> RetryAsync<T>(Func<T> open, TimeProvider time, CancellationToken cancellationToken, bool? isWindows = null)
     {
-        var startedAt = time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(time);
         while (true)
         {
             try
             {
                 return open();
             }
-            catch (TableStoreException e) when ((isWindows ?? OperatingSystem.IsWindows()) && IsCauseOf(e) && time.Since(startedAt) < RetryTimeout)
+            catch (TableStoreException e) when ((isWindows ?? OperatingSystem.IsWindows()) && IsCauseOf(e) && stopwatch.Elapsed < RetryTimeout)
             {
                 await Task.Delay(RetryDelay, time, cancellationToken).ConfigureAwait(false);
             }

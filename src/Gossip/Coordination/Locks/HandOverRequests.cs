@@ -25,7 +25,7 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
 
         // The voters can name a leader before that node has learned of its election, and before a client is connected to a member again.
         var request = new HandOverRequest(leader.Name, leader.Node.Id, leader.Token, next);
-        var startedAt = node.TimeProvider.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(node.TimeProvider);
         while (true)
         {
             var answers = await AskAsync(request, cancellationToken).ConfigureAwait(false);
@@ -45,7 +45,7 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
                 throw new RequestRefusedException(leader.Node, refusals[0].Error);
             }
 
-            if (node.TimeProvider.Since(startedAt) >= OperatorRequests.Options.Timeout)
+            if (stopwatch.Elapsed >= OperatorRequests.Options.Timeout)
             {
                 throw new MemberUnreachableException(leader.Node, "the leader did not respond. If it is dead, another node leads once its lease has expired.");
             }

@@ -30,13 +30,13 @@ internal sealed class LockUsage
 
     public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var start = TimeProvider.System.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(TimeProvider.System);
         _waiting.Add();
         try
         {
             var coordination = await _source(cancellationToken).ConfigureAwait(false);
             return await coordination.AcquireAsync(name, terms, timeout, cancellationToken).ConfigureAwait(false) is { } held
-                ? Track(held, TimeProvider.System.Since(start))
+                ? Track(held, stopwatch.Elapsed)
                 : null;
         }
         finally

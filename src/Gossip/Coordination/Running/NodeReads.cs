@@ -66,12 +66,12 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
         var reply = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
         _pages[(question.Source, inquiry.Tag)] = reply;
         var page = register.Pump.WaitAsync(reply.Task, cancellationToken);
-        var startedAt = node.TimeProvider.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(node.TimeProvider);
         try
         {
             for (var delay = FirstRetryDelay; !page.IsCompleted; delay *= 2)
             {
-                var remaining = timeout - node.TimeProvider.Since(startedAt);
+                var remaining = timeout - stopwatch.Elapsed;
                 var isRetry = delay > FirstRetryDelay;
                 if (remaining <= TimeSpan.Zero || (isRetry && node.View.Find(question.Source) is not { IsPresent: true }))
                 {

@@ -32,13 +32,12 @@ internal sealed class StoreFactsCache(INodeContext node, SiloRoster silos, Func<
 
     public StoreFacts Read()
     {
-        var now = node.TimeProvider.GetInstant();
         var snapshot = _latest;
-        if (snapshot is null || snapshot.View != node.View || now >= snapshot.ValidUntil)
+        if (snapshot is null || snapshot.View != node.View || snapshot.Age.Elapsed >= Lifetime)
         {
             var share = readUsage()?.Shares.FirstOrDefault(static each => each.Name is "application" or "entries");
             var readers = OlderStoreReaders.Find(node, silos.Routing.View, storesWholeValues);
-            snapshot = new(node.View, share, readers, now + Lifetime);
+            snapshot = new(node.View, share, readers, ValueStopwatch.StartNew(node.TimeProvider));
             _latest = snapshot;
         }
 
@@ -57,5 +56,5 @@ internal sealed class StoreFactsCache(INodeContext node, SiloRoster silos, Func<
         return expected.Percent < HighPercent ? StoreFill.Half : StoreFill.High;
     }
 
-    private sealed record Snapshot(ClusterView View, StoreShare? Share, StoreReaders Readers, Instant ValidUntil);
+    private sealed record Snapshot(ClusterView View, StoreShare? Share, StoreReaders Readers, ValueStopwatch Age);
 }

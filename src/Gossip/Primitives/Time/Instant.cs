@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gossip.Primitives;
 
 /// <summary>
-/// A point in monotonic time, which <see cref="MonotonicTime"/> reads. It means something only in its own process, and only beside another one.
+/// A point in monotonic time, from <see cref="MonotonicTime"/> or a <see cref="PumpClock"/>. It means something only beside another one of its clock.
 /// No sum and no difference overflows: a result beyond the range is the end of the range.
 /// </summary>
 /// <param name="Ticks">The time since <see cref="Zero"/>, in units of 100 ns. For fields that threads share, and for formats.</param>

@@ -18,4 +18,7 @@ internal static class MonotonicTime
 
     /// <summary>Gets the time that has passed since a reading of <see cref="GetInstant"/>.</summary>
     public static TimeSpan Since(this TimeProvider time, Instant earlier) => time.GetInstant() - earlier;
+
+    /// <summary>Gets a number to count ids from. It is above those of an earlier count in this process, which took over 100 ns for each id.</summary>
+    public static ulong CreateFirstId(this TimeProvider time) => (ulong)time.GetInstant().Ticks;
 }

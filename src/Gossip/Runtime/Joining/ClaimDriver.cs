@@ -20,12 +20,12 @@ internal sealed class ClaimDriver(
     /// <summary>Tries the seeds until the node may run.</summary>
     public async Task<IReadOnlyList<JoinResult>> JoinAsync(Joiner joiner, IReadOnlyList<string> seeds, CancellationToken cancellationToken)
     {
-        var startedAt = time.GetInstant();
+        var stopwatch = ValueStopwatch.StartNew(time);
         var results = await joiner.JoinAsync(seeds, cancellationToken).ConfigureAwait(false);
         var hasWarned = false;
         while (true)
         {
-            var (step, winner) = await DecideAsync(results, time.Since(startedAt), cancellationToken).ConfigureAwait(false);
+            var (step, winner) = await DecideAsync(results, stopwatch.Elapsed, cancellationToken).ConfigureAwait(false);
             var again = SeedsWith(JoinFailure.DuplicateId, results);
             switch (step)
             {

@@ -34,7 +34,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
     private static readonly TimeSpan StartupGrace = TimeSpan.FromSeconds(10);
 
-    private readonly Instant _createdAt = time.GetInstant();
+    private readonly ValueStopwatch _sinceCreation = ValueStopwatch.StartNew(time);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, bool> _seeds = []; // value: whether the seed is a guessed default port
     private readonly HashSet<string> _loggedAbsent = []; // seeds whose failure was logged
@@ -166,7 +166,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
         var isAlone = !results.Any(static result => result.Succeeded)
             && !views.Current.Members.Any(static member => !member.IsLocal && member.State != MemberState.Dead);
-        var isInGrace = WarnsOnlyAfterGrace && time.Since(_createdAt) < StartupGrace;
+        var isInGrace = WarnsOnlyAfterGrace && _sinceCreation.Elapsed < StartupGrace;
         foreach (var failure in results.Where(IsReportableFailure).GroupBy(static result => result.Failure))
         {
             var isNormal = (!isAlone || isInGrace)

@@ -13,9 +13,9 @@ internal sealed class LifelineHolder(NodeContext node)
 
     private readonly Lock _gate = new();
     private readonly List<Held> _held = [];
-    private readonly Instant _startedAt = node.TimeProvider.GetInstant();
+    private readonly ValueStopwatch _sinceStart = ValueStopwatch.StartNew(node.TimeProvider);
 
-    private TimeSpan Now => node.TimeProvider.Since(_startedAt);
+    private TimeSpan Now => _sinceStart.Elapsed;
 
     /// <summary>Asks, drops and dials lifelines, as the time and the view require.</summary>
     public void Update(ClusterView view)
