@@ -2,47 +2,50 @@ using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
+using Gossip.Wire;
 
 namespace Gossip.Simulation.Coordination;
 
-/// <summary>A node with its acceptor, its coordinator, its lease timers and its locks. It does the work of their owner.</summary>
-internal sealed partial class CoordinationNode(CoordinationWorld world, int index, NodeClock clock)
+/// <summary>A host in the world of locks, with its lease timers, its locks and their users.</summary>
+internal sealed class CoordinationNode : EngineHost
 {
     private const int BasePort = 1000;
     private const long FirstCall = 1L << 40;
-    private static readonly long GossipPeriod = TimeSpan.FromMilliseconds(300).Ticks;
-    private static readonly long FlushMax = TimeSpan.FromMilliseconds(1).Ticks;
 
-    private readonly Queue<Action<CoordinationNode>> _held = [];
-    private readonly List<AcceptorRecord> _log = [];
-    private readonly List<AcceptorRecord> _unflushed = [];
+    private readonly CoordinationWorld _world;
+    private readonly CoordinationGossip _gossip;
     private readonly Dictionary<Ticket, Action<ClientResult>> _calls = [];
     private readonly Dictionary<Ticket, CoordinationChange> _changes = [];
-    private AgreementOutbox _outbox = new();
     private LockOutbox _locks = new();
     private short _stores;
-    private long _flushedAt;
-    private Instant _tickAt;
     private long _lastCall;
     private bool _isDraining;
 
-    public int Index { get; } = index;
+    public CoordinationNode(CoordinationWorld world, int index, NodeClock clock)
+        : base(world.Codec)
+    {
+        _world = world;
+        _gossip = new CoordinationGossip(world, this);
+        Index = index;
+        Id = new NodeId(new UInt128(0, (ulong)index + 1));
+        Address = NodeEndpoint.From(System.Net.IPAddress.Loopback, (ushort)(BasePort + index));
+        Clock = clock;
+        Disk = new CoordinationDisk(world, this);
+    }
 
-    public NodeId Id { get; } = new(new UInt128(0, (ulong)index + 1));
+    public int Index { get; }
 
-    public NodeEndpoint Address { get; } = NodeEndpoint.From(System.Net.IPAddress.Loopback, (ushort)(BasePort + index));
+    public NodeId Id { get; }
 
-    public NodeClock Clock { get; } = clock;
+    public NodeEndpoint Address { get; }
 
-    public int Life { get; private set; }
+    public NodeClock Clock { get; }
 
-    public bool IsUp { get; private set; }
+    public bool IsAsleep { get; private set; }
 
-    public bool IsPaused { get; private set; }
+    public override SimDisk Disk { get; }
 
-    public NodeInstance Self => new(Id, (ulong)Life);
-
-    public AgreementEngine Engine { get; private set; } = null!;
+    public ProcessTimers Timers { get; private set; } = null!;
 
     public LockStoreMaintenance Counts { get; private set; } = null!;
 
@@ -53,51 +56,43 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     /// <summary>The results of the node's requests, with their times.</summary>
     public List<(long At, LockUpdate News)> Updates { get; } = [];
 
-    /// <summary>Whether a crash would interrupt a write to the disk.</summary>
-    public bool IsWriting => _unflushed.Count > 0;
-
     /// <summary>Whether the node waits for the answer to a renewal of its lease.</summary>
     public bool IsRenewing => _changes.Values.Any(static change => change is RenewLease);
 
     /// <summary>Whether the node considers a granted lock held at this moment.</summary>
     public bool IsLeaseValid => IsUp && Agent.Validity is { } term && term.GetRemaining(Clock.Now) > TimeSpan.Zero;
 
+    protected override Instant Now => Clock.Now.Time;
+
     public void Start()
     {
         Life++;
-        IsUp = true;
-        var acceptor = new Acceptor(new AcceptorId(Id, new Guid(Index + 1, _stores, 0, new byte[8])));
-        foreach (var record in _log)
-        {
-            acceptor.Apply(record);
-        }
-
-        (_outbox, _locks, Counts, _tickAt) = (new AgreementOutbox(), new LockOutbox(), new LockStoreMaintenance(GetFloor), Instant.Never);
-        var leaseTime = !world.Setup.HasMixedLeases ? world.Setup.LeaseTime
-            : world.Chance(0.3) ? TimeSpan.FromSeconds(2)
-            : world.Between(2, world.Setup.LeaseTime.TotalSeconds);
+        _locks = new LockOutbox();
+        Counts = new LockStoreMaintenance(GetFloor);
+        var leaseTime = !_world.Setup.HasMixedLeases ? _world.Setup.LeaseTime
+            : _world.Chance(0.3) ? TimeSpan.FromSeconds(2)
+            : _world.Between(2, _world.Setup.LeaseTime.TotalSeconds);
+        Boot(CreateSetup());
         Agent = new LockAgent(Self, $"node {Index}", leaseTime, _locks);
-        Engine = new AgreementEngine(Setup(acceptor.Self), acceptor, _outbox);
+        Timers = new ProcessTimers(_world, this, Clock.ToWorld, OnTick);
         Call((engine, now) => engine.Start(now));
-        Every(GossipPeriod, () => Call((engine, now) => engine.OnPeers(now, Peers())));
+        Timers.Every(CoordinationGossip.Period, () => Call((engine, now) => engine.OnPeers(now, _gossip.Peers())));
         Users.Clear();
-        for (var i = 0; i < world.Setup.Users; i++)
+        for (var i = 0; i < _world.Setup.Users; i++)
         {
-            Users.Add(new LockUser(world, this));
+            Users.Add(new LockUser(_world, this));
             Users[i].Think();
         }
     }
 
-    /// <summary>The process ends at once.</summary>
-    public void Kill()
+    /// <summary>Ends the process. If it is paused, it first handles what has waited.</summary>
+    public override void Kill()
     {
-        IsUp = false;
         Resume();
-        InterruptWrite();
-        _held.Clear();
+        base.Kill();
         _calls.Clear();
         _changes.Clear();
-        world.Locks.EndAll(this);
+        _world.Locks.EndAll(this);
     }
 
     /// <summary>The connection to another node closed.</summary>
@@ -107,7 +102,7 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     public void LoseStore()
     {
         _stores++;
-        _log.Clear();
+        Disk.Erase();
     }
 
     /// <summary>Nothing of the process runs. When the machine sleeps, its steady clock stands still as well.</summary>
@@ -115,7 +110,8 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     {
         if (!IsPaused)
         {
-            (IsPaused, IsAsleep) = (true, sleeps);
+            Pause();
+            IsAsleep = sleeps;
             if (sleeps)
             {
                 Clock.Sleep();
@@ -126,54 +122,23 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
     /// <summary>Stands still for a time in each period, from now on.</summary>
     public void Stall(TimeSpan time, TimeSpan period)
     {
-        world.After(period, () => Stall(time, period));
+        _world.After(period, () => Stall(time, period));
         if (IsUp && !IsPaused)
         {
             Pause(sleeps: false);
-            world.After(time, Resume);
+            _world.After(time, Resume);
         }
     }
 
-    public void Resume()
+    public override void Resume()
     {
         if (IsAsleep)
         {
             Clock.Wake();
         }
 
-        (IsPaused, IsAsleep) = (false, false);
-        while (!IsPaused && _held.TryDequeue(out var deliver))
-        {
-            deliver(this);
-        }
-    }
-
-    public bool IsAsleep { get; private set; }
-
-    /// <summary>Runs an action in the process, after a pause if there is one.</summary>
-    public void Receive(Action<CoordinationNode> what)
-    {
-        if (IsPaused)
-        {
-            _held.Enqueue(what);
-        }
-        else if (IsUp)
-        {
-            what(this);
-        }
-    }
-
-    /// <summary>Runs an action later in this process start, but not in a later one.</summary>
-    public void After(TimeSpan delay, Action what)
-    {
-        var life = Life;
-        world.After(delay, () => Receive(_ =>
-        {
-            if (Life == life)
-            {
-                what();
-            }
-        }));
+        IsAsleep = false;
+        base.Resume();
     }
 
     /// <summary>Uses the locks of the node.</summary>
@@ -191,38 +156,20 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         Begin((engine, now, ticket) => engine.Change(now, ticket, OperationFormat.Encode(change), now + timeout), then);
 
     public void Read(TimeSpan timeout, Action<CoordinationState?> then) =>
-        Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout), result => then(world.Bug.StateOf(result.Value?.State)));
+        Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout), result => then(_world.Bug.StateOf(result.Value?.State)));
 
     /// <summary>Reads the first page of an answer. <paramref name="then"/> also learns whether a voter sent it.</summary>
     public void Read(ReadQuestion question, TimeSpan timeout, Action<ReadAnswer?, bool> then) => Begin(
         (engine, now, ticket) => engine.Read(now, ticket, now + timeout, question),
         result => then(
-            result.Value is { } value ? question.Answer(world.Bug.StateOf(value.State)!, value.HistoryId.Incarnation)
+            result.Value is { } value ? question.Answer(_world.Bug.StateOf(value.State)!, value.HistoryId.Incarnation)
             : result.Status != ClientStatus.Done ? null
             : ReadAnswer.TryRead(result.Result.Span, out var answer) ? answer
-            : throw new ViolationException("codec", "an answer cannot be read"),
+            : throw new ViolationException(AgreementCodec.Rule, "an answer cannot be read"),
             result.Value is null));
 
-    private static CoordinationResult? ResultOf(ClientResult result) =>
-        result.Status == ClientStatus.Done && OperationFormat.TryReadResult(result.Result.Span, out var read) ? read : null;
-
-    private long GetFloor() => world.Bug.Floor((long)Clock.Now.WallMicros);
-
-    private void Begin(Action<AgreementEngine, Instant, Ticket> call, Action<ClientResult> then)
-    {
-        var ticket = FirstCall + ++_lastCall;
-        _calls.Add(new Ticket(ticket), then);
-        Call((engine, now) => call(engine, now, new Ticket(ticket)));
-    }
-
-    private void Call(Action<AgreementEngine, Instant> call)
-    {
-        call(Engine, Clock.Now.Time);
-        Drain();
-    }
-
     /// <summary>Processes the outboxes until all are empty.</summary>
-    private void Drain()
+    public override void Drain()
     {
         if (_isDraining)
         {
@@ -230,67 +177,83 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
         }
 
         _isDraining = true;
-        while (_outbox.Requests.Count + _outbox.Replies.Count + _outbox.Proposals.Count + _outbox.Answers.Count + _outbox.Results.Count
+        while (Outbox.Requests.Count + Outbox.Replies.Count + Outbox.Proposals.Count + Outbox.Answers.Count + Outbox.Results.Count
             + _locks.Changes.Count + _locks.Updates.Count + Counts.Events.Count > 0)
         {
             CarryOut();
         }
 
         _isDraining = false;
-        _outbox.Clear();
-        ScheduleTick();
+        Outbox.Clear();
+        Timers.TickBy(Instant.Min(Engine.NextDeadline, Agent.NextDeadline));
+    }
+
+    public override void OnProposal(Proposal proposal)
+    {
+        _world.OnProposal(proposal);
+        if (_world.Bug.AnswersAlone(this, proposal.Change))
+        {
+            SendAnswer(new ProposalAnswer(proposal.Change.Id, Verdict.Decided, OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Done, 0))));
+            return;
+        }
+
+        base.OnProposal(_world.Bug.Receive(proposal));
+    }
+
+    protected override void Store(GatedReply gated)
+    {
+        if (!_world.Bug.WaitsForFlush)
+        {
+            SendReply(gated);
+        }
+
+        base.Store(gated);
+    }
+
+    protected override void Send(EnginePacket packet)
+    {
+        if (packet.Kind is MessageKind.AcceptorRequest or MessageKind.AcceptorReply)
+        {
+            _world.Trace.Add(packet.Body);
+        }
+
+        _world.Send(Index, packet.To, node => node.Deliver(packet));
+    }
+
+    private static CoordinationResult? ResultOf(ClientResult result) =>
+        result.Status == ClientStatus.Done && OperationFormat.TryReadResult(result.Result.Span, out var read) ? read : null;
+
+    private long GetFloor() => _world.Bug.Floor((long)Clock.Now.WallMicros);
+
+    private void Begin(Action<AgreementEngine, Instant, Ticket> call, Action<ClientResult> then)
+    {
+        var ticket = new Ticket(FirstCall + ++_lastCall);
+        _calls.Add(ticket, then);
+        Call((engine, now) => call(engine, now, ticket));
     }
 
     private void CarryOut()
     {
-        var (requests, replies, proposals, answers, results) =
-            (_outbox.Requests.ToArray(), _outbox.Replies.ToArray(), _outbox.Proposals.ToArray(), _outbox.Answers.ToArray(), _outbox.Results.ToArray());
-        var (changes, news, events) = (_locks.Changes.ToArray(), _locks.Updates.ToArray(), Counts.Events.ToArray());
-        _outbox.Clear();
+        var results = EmptyOutbox();
+        var changes = _locks.Changes.ToArray();
+        var news = _locks.Updates.ToArray();
+        var events = Counts.Events.ToArray();
         _locks.Clear();
         Counts.Events.Clear();
-        var self = Self;
-        foreach (var (to, request) in requests)
-        {
-            var bytes = AgreementFormat.Encode(request);
-            world.Trace.Add(bytes);
-            world.Send(Index, to, node => node.Call((engine, now) => engine.OnRequest(now, self, Read<AcceptorRequest>(bytes))));
-        }
-
-        foreach (var reply in replies)
-        {
-            Flush(reply);
-        }
-
-        foreach (var (to, proposal) in proposals)
-        {
-            world.Send(Index, to, node => node.OnProposal(proposal));
-        }
-
-        foreach (var answer in answers)
-        {
-            Answer(answer);
-        }
-
         foreach (var (to, happened) in events)
         {
-            world.Send(Index, to.Id, node => node.Use((agent, now) => agent.OnEvent(now, happened)));
+            _world.Send(Index, to.Id, node => node.Use((agent, now) => agent.OnEvent(now, happened)));
         }
 
         foreach (var (ticket, change, deadline) in changes)
         {
             _changes.Add(ticket, change);
-            Engine.Change(
-                Clock.Now.Time,
-                ticket,
-                OperationFormat.Encode(change.WithFloor(GetFloor())),
-                world.Bug.Deadline(change, Clock.Now.Time, deadline),
-                change.IsUrgent);
+            Engine.Change(Now, ticket, OperationFormat.Encode(change.WithFloor(GetFloor())), _world.Bug.Deadline(change, Now, deadline), change.IsUrgent);
         }
 
         foreach (var item in news)
         {
-            Updates.Add((world.Now, item));
+            Updates.Add((_world.Now, item));
             Users.Find(user => user.Request == item.Request)?.On(item);
         }
 
@@ -302,143 +265,56 @@ internal sealed partial class CoordinationNode(CoordinationWorld world, int inde
             }
             else if (_changes.Remove(result.Ticket, out var change))
             {
-                world.Bug.OnResult(Agent, Clock.Now, result.Ticket, change, ResultOf(result));
+                _world.Bug.OnResult(Agent, Clock.Now, result.Ticket, change, ResultOf(result));
             }
         }
     }
 
-    public void OnProposal(Proposal proposal)
+    private void OnTick()
     {
-        world.OnProposal(proposal);
-        if (world.Bug.AnswersAlone(this, proposal.Change))
-        {
-            Answer(new ProposalAnswer(proposal.Change.Id, Verdict.Decided, OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Done, 0))));
-            return;
-        }
-
-        Call((engine, now) => engine.OnProposal(now, world.Bug.Receive(proposal)));
-    }
-
-    private void Answer(ProposalAnswer answer) => world.Send(Index, answer.Id.Session.Id, node =>
-    {
-        if (node.Self == answer.Id.Session)
-        {
-            node.Call((engine, now) => engine.OnAnswer(now, Id, answer));
-        }
-    });
-
-    private void InterruptWrite()
-    {
-        if (IsWriting)
-        {
-            var fate = TornWrite.Interrupt(_unflushed, new RecordFormat(world.Values), world.Random);
-            world.InterruptedWrites.Add(fate);
-            _log.AddRange(fate == WriteFate.Whole ? _unflushed : []);
-            _unflushed.Clear();
-        }
-    }
-
-    /// <summary>Sends a reply when its record is durable.</summary>
-    private void Flush(GatedReply gated)
-    {
-        if (gated.Record is not null)
-        {
-            _unflushed.Add(gated.Record);
-        }
-
-        if (gated.Reply is not null && !world.Bug.WaitsForFlush)
-        {
-            Reply(gated.To, gated.Reply);
-        }
-
-        _flushedAt = Math.Max(_flushedAt, world.Now + (gated.Record is null ? 0 : world.SlowFlush.Ticks + world.Random.NextTicks(FlushMax)));
-        var life = Life;
-        world.At(_flushedAt, () => Receive(_ =>
-        {
-            if (Life != life)
-            {
-                return;
-            }
-
-            if (gated.Record is { } record)
-            {
-                _unflushed.RemoveAt(0);
-                _log.Add(record);
-            }
-
-            if (gated.Reply is { } reply)
-            {
-                Reply(gated.To, reply);
-            }
-        }));
-    }
-
-    private void Reply(NodeInstance to, AcceptorReply reply)
-    {
-        var bytes = AgreementFormat.Encode(reply);
-        world.Trace.Add(bytes);
-        world.Send(Index, to.Id, node =>
-        {
-            if (node.Self == to)
-            {
-                node.Call((engine, now) => engine.OnReply(now, Id, Read<AcceptorReply>(bytes)));
-            }
-        });
-    }
-
-    private T Read<T>(byte[] bytes)
-        where T : class
-    {
-        object? read = typeof(T) == typeof(AcceptorRequest)
-            ? world.Messages.TryRead(bytes, out AcceptorRequest request) ? request : null
-            : world.Messages.TryRead(bytes, out AcceptorReply reply) ? reply : null;
-        return (T?)read ?? throw new ViolationException("codec", $"a {typeof(T).Name} of {bytes.Length} bytes cannot be read");
-    }
-
-    private void ScheduleTick()
-    {
-        var next = Instant.Min(Engine.NextDeadline, Agent.NextDeadline);
-        if (next < _tickAt)
-        {
-            _tickAt = next;
-            var life = Life;
-            world.At(Clock.ToWorld(next), () => Receive(_ => OnTick(life, next)));
-        }
-    }
-
-    private void OnTick(int life, Instant at)
-    {
-        if (Life != life)
-        {
-            return;
-        }
-
-        _tickAt = at == _tickAt ? Instant.Never : _tickAt;
-        if (Agent.NextDeadline <= Clock.Now.Time)
+        if (Agent.NextDeadline <= Now)
         {
             Agent.OnTick(Clock.Now);
         }
 
-        if (Engine.NextDeadline <= Clock.Now.Time)
+        if (Engine.NextDeadline <= Now)
         {
-            Engine.OnTick(Clock.Now.Time);
+            Engine.OnTick(Now);
         }
 
         Drain();
     }
 
-    private void Every(long period, Action action)
+    private AgreementSetup CreateSetup() => new()
     {
-        var life = Life;
-        world.At(world.Now + world.Random.NextTicks(period), Again);
-
-        void Again()
+        Self = new NodeInstance(Id, (ulong)Life),
+        Acceptor = new AcceptorId(Id, new Guid(Index + 1, _stores, 0, new byte[8])),
+        Address = Address,
+        Cluster = "simulated",
+        Format = _world.States,
+        Maintenance = _world.Bug.Keeper(Counts),
+        Answerer = new BugAnswerer(_world.Bug),
+        Bootstrap = new BootstrapPlan(BootstrapMode.Listed, [.. _world.Nodes.Take(3).Select(node => node.Address)]),
+        IsDurable = _world.Setup.IsDurable,
+        OpenCount = Life,
+        RandomSeed = _world.Random.NextUInt64(),
+        BootstrapTiming = new BootstrapTiming
         {
-            if (IsUp && Life == life)
-            {
-                Receive(_ => action());
-                world.At(world.Now + period, Again);
-            }
-        }
-    }
+            MissingNodesTimeout = TimeSpan.FromSeconds(1),
+            NoticeTimeout = TimeSpan.FromSeconds(0.5),
+            VolatileStartDelay = TimeSpan.Zero,
+        },
+        VoterTiming = new VoterTiming
+        {
+            Period = TimeSpan.FromMilliseconds(500),
+            DurableTimeout = TimeSpan.FromSeconds(20),
+            VolatileTimeout = TimeSpan.FromSeconds(5),
+        },
+        SuccessionTiming = new SuccessionTiming
+        {
+            LossDelay = TimeSpan.FromSeconds(1),
+            MissingDelay = TimeSpan.FromSeconds(3),
+            RecoveryDelay = TimeSpan.FromSeconds(8),
+        },
+    };
 }

@@ -1,23 +1,21 @@
 using Gossip.Agreement;
 using Gossip.Coordination;
-using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 
 namespace Gossip.Simulation.Coordination;
 
 /// <summary>Nodes that share locks and a store, in virtual time on one thread. The seed determines everything.</summary>
-internal sealed class CoordinationWorld
+internal sealed class CoordinationWorld : Timeline
 {
-    private readonly PriorityQueue<Action, (long At, long Order)> _events = new();
     private readonly HashSet<(int, int)> _cuts = [];
-    private long _order;
 
     public CoordinationWorld(CoordinationSetup setup, CoordinationBug? bug = null)
+        : base(setup.Seed)
     {
-        (Setup, Bug, Random) = (setup, bug ?? new CoordinationBug(), new SeededRandom(setup.Seed));
+        Setup = setup;
+        Bug = bug ?? new CoordinationBug();
         States = Bug.Format(new CoordinationFormat(setup.LeaseTime));
-        Values = new ValueFormat(States);
-        Messages = new AgreementFormat(Values);
+        Codec = new AgreementCodec(States);
         for (var i = 0; i < setup.Nodes; i++)
         {
             Nodes.Add(new CoordinationNode(this, i, new NodeClock(this, 1 + (Random.NextDouble() * setup.Drift))));
@@ -30,13 +28,9 @@ internal sealed class CoordinationWorld
 
     public CoordinationBug Bug { get; }
 
-    public SeededRandom Random { get; }
-
     public IRegisterFormat States { get; }
 
-    public ValueFormat Values { get; }
-
-    public AgreementFormat Messages { get; }
+    public AgreementCodec Codec { get; }
 
     public List<CoordinationNode> Nodes { get; } = [];
 
@@ -44,14 +38,8 @@ internal sealed class CoordinationWorld
 
     public List<WriteFate> InterruptedWrites { get; } = [];
 
-    public TraceHash Trace { get; } = new();
-
-    public long Now { get; private set; }
-
     /// <summary>The time that is added to each flush.</summary>
     public TimeSpan SlowFlush { get; set; }
-
-    public long Events { get; private set; }
 
     /// <summary>Whether no more messages are lost.</summary>
     public bool IsCalm { get; set; }
@@ -60,34 +48,7 @@ internal sealed class CoordinationWorld
 
     public void OnProposal(Proposal proposal) => ProposalArrived?.Invoke(proposal);
 
-    public void At(long at, Action action) => _events.Enqueue(action, (Math.Max(at, Now), _order++));
-
-    public void After(TimeSpan delay, Action action) => At(Now + delay.Ticks, action);
-
     public TimeSpan Between(double least, double most) => TimeSpan.FromSeconds(least + (Random.NextDouble() * (most - least)));
-
-    public bool Chance(double probability) => Random.NextDouble() < probability;
-
-    /// <summary>Runs the world for a time, or until a condition holds.</summary>
-    public bool Run(TimeSpan time, Func<bool>? until = null)
-    {
-        var end = Now + time.Ticks;
-        while (until?.Invoke() != true)
-        {
-            if (!_events.TryPeek(out _, out var key) || key.At > end)
-            {
-                Now = end;
-                return until is null;
-            }
-
-            var action = _events.Dequeue();
-            (Now, Events) = (key.At, Events + 1);
-            Trace.Add((ulong)Now);
-            action();
-        }
-
-        return true;
-    }
 
     public bool IsCut(int one, int other) => _cuts.Contains((one, other));
 
@@ -118,6 +79,8 @@ internal sealed class CoordinationWorld
         }
 
         var delay = from == target.Index ? 0 : Random.NextTicks(Setup.DelayMax.Ticks) + 1;
-        At(Now + delay, () => target.Receive(deliver));
+        At(Now + delay, () => target.Receive(() => deliver(target)));
     }
+
+    protected override void OnEvent() => Trace.Add((ulong)Now);
 }

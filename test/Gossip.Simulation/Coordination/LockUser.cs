@@ -28,7 +28,7 @@ internal sealed class LockUser(CoordinationWorld world, CoordinationNode node)
 
     public int Granted { get; private set; }
 
-    public void Think() => node.After(world.Between(0, 1), Ask);
+    public void Think() => node.Timers.After(world.Between(0, 1), Ask);
 
     public void On(LockUpdate news)
     {
@@ -63,7 +63,7 @@ internal sealed class LockUser(CoordinationWorld world, CoordinationNode node)
         var (request, name, token) = (Request, _name, _token);
         if (_terms == LockTerms.Exclusive)
         {
-            node.After(time * world.Random.NextDouble(), () => node.Write(
+            node.Timers.After(time * world.Random.NextDouble(), () => node.Write(
                 new WriteStore(
                     [new StoreCondition(StoreConditionKind.Held, name, token)],
                     [new SetEntry($"last/{name}", PayloadKind.Bytes, BitConverter.GetBytes(token))]),
@@ -77,7 +77,7 @@ internal sealed class LockUser(CoordinationWorld world, CoordinationNode node)
                 }));
         }
 
-        node.After(time, () =>
+        node.Timers.After(time, () =>
         {
             if (Request == request)
             {

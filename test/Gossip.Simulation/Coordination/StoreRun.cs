@@ -44,7 +44,7 @@ internal sealed class StoreRun
 
     private void FailPowerAtWrite()
     {
-        if (!_world.Nodes.Exists(static node => node.IsWriting))
+        if (!_world.Nodes.Exists(static node => node.Disk.IsWriting))
         {
             _world.After(TimeSpan.FromMilliseconds(10), FailPowerAtWrite);
             return;
@@ -81,7 +81,7 @@ internal sealed class StoreRun
             : new ViolationException(Linearizability, string.Join(Environment.NewLine, _history));
     }
 
-    private void Think(CoordinationNode node, ReadAnswer? known) => _world.After(_world.Between(0, 0.3), () => node.Receive(_ => Act(node, known)));
+    private void Think(CoordinationNode node, ReadAnswer? known) => _world.After(_world.Between(0, 0.3), () => node.Receive(() => Act(node, known)));
 
     private void Act(CoordinationNode node, ReadAnswer? known)
     {

@@ -307,7 +307,7 @@ public sealed class RecoveryTests
         for (var turn = 0; turn < 1000 && answers.Count == 0; turn++)
         {
             answers.AddRange(_cluster[node].Outbox.Answers.Where(answer => answer.Id == proposal.Change.Id));
-            _cluster.CarryOut(_cluster[node]);
+            _cluster[node].Drain();
             _cluster.Run(0.005);
         }
 
@@ -340,7 +340,7 @@ public sealed class RecoveryTests
             _cluster[node].Engine.Survey(_cluster.Now, new Ticket(ticket));
         }
 
-        _cluster.CarryOut(_cluster[node]);
+        _cluster[node].Drain();
         _cluster.Run(10);
         return Assert.Single(_cluster.Surveys, survey => survey.Ticket == new Ticket(ticket));
     }

@@ -81,7 +81,7 @@ public sealed class ScalingTests
         _cluster.Leave(2);
         _cluster.Run(5);
 
-        Assert.Equal((false, false), (_cluster[0].IsRunning, _cluster[2].IsRunning));
+        Assert.Equal((false, false), (_cluster[0].IsUp, _cluster[2].IsUp));
         Assert.True(_cluster.Insert(1, "a"));
     }
 
@@ -116,7 +116,7 @@ public sealed class ScalingTests
         }
 
         _cluster.Run(5);
-        Assert.DoesNotContain(_cluster.Members.Values, member => member.IsRunning);
+        Assert.DoesNotContain(_cluster.Members.Values, member => member.IsUp);
         Start(isDurable: true, 0, 2); // any two of them are enough
         Assert.Equal("a", _cluster.Keys(2));
     }
@@ -195,7 +195,7 @@ public sealed class ScalingTests
         {
             _cluster.Leave(node);
             _cluster.Run(4);
-            Assert.False(_cluster[node].IsRunning);
+            Assert.False(_cluster[node].IsUp);
         }
     }
 

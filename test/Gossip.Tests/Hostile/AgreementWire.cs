@@ -88,7 +88,7 @@ internal sealed class AgreementWire
                 break;
         }
 
-        _cluster.CarryOut(node);
+        node.Drain();
         return true;
     }
 
@@ -99,7 +99,7 @@ internal sealed class AgreementWire
         var (node, sender) = (_cluster[to], _cluster[from].Setup);
         node.Heard[from] = new AgreementPeer(sender.Self.Id, sender.Address, PeerPresence.Present, read);
         node.Engine.OnPeers(Now, node.Heard.Values);
-        _cluster.CarryOut(node);
+        node.Drain();
         return read is not null;
     }
 
@@ -111,11 +111,11 @@ internal sealed class AgreementWire
         {
             Gossip(node);
             Use(node, step);
-            _cluster.CarryOut(node);
+            node.Drain();
         }
     }
 
-    private void Gossip(AgreementEngines.Member node)
+    private void Gossip(ScriptedNode node)
     {
         if (ReferenceEquals(node.Engine.Notice, _told[node.Node]))
         {
@@ -134,7 +134,7 @@ internal sealed class AgreementWire
         }
     }
 
-    private void Use(AgreementEngines.Member node, int step)
+    private void Use(ScriptedNode node, int step)
     {
         const int Kinds = 5;
         const int Leaves = 120;
@@ -166,7 +166,7 @@ internal sealed class AgreementWire
         }
     }
 
-    private void SendAsPackets(AgreementEngines.Member node)
+    private void SendAsPackets(ScriptedNode node)
     {
         var (outbox, self) = (node.Outbox, node.Setup.Self);
         (NodeId To, MessageKind Kind, ulong Life, byte[] Body)[] said =

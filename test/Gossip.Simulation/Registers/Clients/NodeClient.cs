@@ -3,7 +3,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;
 
-/// <summary>The users of one process start, and the delivery of their changes to other proposers.</summary>
+/// <summary>The users of one process start, and what becomes of their proposals.</summary>
 internal sealed class NodeClient
 {
     private const int Users = 2;
@@ -62,7 +62,8 @@ internal sealed class NodeClient
         }
     }
 
-    public void Send(NodeId to, Proposal proposal)
+    /// <summary>Counts a proposal that was sent. If its receiver is down, the connection may be refused.</summary>
+    public void OnSent(NodeId to, Proposal proposal)
     {
         if (proposal.Change.Id.Sequence <= _highestSent)
         {
@@ -70,33 +71,10 @@ internal sealed class NodeClient
         }
 
         _highestSent = Math.Max(_highestSent, proposal.Change.Id.Sequence);
-        if (_world.Find(to) is not { } target)
+        if (_world.Find(to) is { IsUp: false } && _world.Chance(RefusedChance))
         {
-            return;
+            _node.Timers.After(_world.Between(TimeSpan.Zero, RefusalMax), () => OnUnreachable(to));
         }
-
-        var (from, life, bytes) = (_node.Instance, _node.Life, ProposalFormat.Encode(proposal));
-        _world.Network.Send(_node.Index, target.Index, other => OnProposal(other, from, bytes));
-        if (!target.IsUp && _world.Chance(RefusedChance))
-        {
-            _world.After(_world.Between(TimeSpan.Zero, RefusalMax), () => _node.Receive(life, _ => OnUnreachable(to)));
-        }
-    }
-
-    private void OnProposal(RegisterNode node, NodeInstance from, byte[] bytes)
-    {
-        if (!ProposalFormat.TryRead(bytes, out Proposal proposal))
-        {
-            throw new ViolationException("codec", $"a proposal of {bytes.Length} bytes cannot be read");
-        }
-
-        if (proposal.Change.Id.Session != from)
-        {
-            throw new ViolationException("codec", $"{proposal.Change.Id} came from {from}");
-        }
-
-        _world.Trace.Add(bytes);
-        node.Call((engine, now) => engine.OnProposal(now, _world.Bug.Receive(proposal)));
     }
 
     private void OnUnreachable(NodeId to)

@@ -27,8 +27,7 @@ internal sealed class TableUser(RegisterWorld world, RegisterNode node, NodeClie
     private void Think()
     {
         IsResting = true;
-        var life = node.Life;
-        world.After(world.Between(TimeSpan.Zero, ThinkMax), () => node.Receive(life, _ => Read()));
+        node.Timers.After(world.Between(TimeSpan.Zero, ThinkMax), Read);
     }
 
     private void Read()

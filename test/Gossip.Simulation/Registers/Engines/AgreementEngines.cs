@@ -15,7 +15,6 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public static readonly TimeSpan Step = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan GossipDelay = TimeSpan.FromMilliseconds(200);
     private readonly SeededRandom _random = new(seed);
-    private readonly IRegisterFormat _format = format ?? TableFormat.Instance;
     private readonly PriorityQueue<Action, (Instant At, long Order)> _mail = new();
     private readonly HashSet<(int, int)> _cuts = [];
     private readonly HashSet<(int, int)> _cutLinks = [];
@@ -24,7 +23,9 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
 
     public Instant Now { get; private set; } = Instant.Zero + TimeSpan.FromHours(1);
 
-    public SortedDictionary<int, Member> Members { get; } = [];
+    public AgreementCodec Codec { get; } = new(format ?? TableFormat.Instance);
+
+    public SortedDictionary<int, ScriptedNode> Members { get; } = [];
 
     /// <summary>The probability that a notice reaches another node in one round of gossip.</summary>
     public double Hearing { get; init; } = 1;
@@ -36,7 +37,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public Func<AgreementSetup, AgreementSetup> Configure { get; init; } = static setup => setup;
 
     /// <summary>Sees a node's outbox first. It may take messages out, and <see cref="Post"/> them in its own way.</summary>
-    public Action<Member>? Intercept { get; init; }
+    public Action<ScriptedNode>? Intercept { get; init; }
 
     public List<ClientResult> Results { get; } = [];
 
@@ -46,14 +47,14 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public List<(int Node, double Seconds)> Shutdowns { get; } = [];
 
     /// <summary>How often a change of the voters failed.</summary>
-    public int FailedChanges { get; private set; }
+    public int FailedChanges { get; set; }
 
-    public Member this[int node] => Members[node];
+    public ScriptedNode this[int node] => Members[node];
 
     public static AcceptorId Acceptor(int node, int replica = 1) => BootstrapSetup.Acceptor(node, replica);
 
     /// <summary>Starts or restarts a node: with its storage if that is durable, and otherwise with empty storage.</summary>
-    public Member Start(int node, BootstrapPlan plan, bool isDurable = false, bool offersSeat = true, bool isClient = false, NodeEndpoint? at = null)
+    public ScriptedNode Start(int node, BootstrapPlan plan, bool isDurable = false, bool offersSeat = true, bool isClient = false, NodeEndpoint? at = null)
     {
         var before = Members.GetValueOrDefault(node);
         var life = (before?.Life ?? 0) + 1;
@@ -61,12 +62,13 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         var setup = BootstrapSetup.Founder(node, plan, isDurable, offersSeat, at, replica) with
         {
             Self = new NodeInstance(Acceptor(node).Node, (ulong)life),
-            Format = _format,
+            Format = format ?? TableFormat.Instance,
             IsClient = isClient,
             RandomSeed = _random.NextUInt64(),
             OpenCount = isDurable ? life : 0,
         };
-        var member = new Member(node, life, Configure(setup), isDurable ? before?.Log ?? [] : []);
+        var disk = isDurable && before is not null ? before.Disk : new SimDisk(Codec);
+        var member = new ScriptedNode(this, node, life, Configure(setup), disk);
         Members[node] = member;
         foreach (var other in Members.Values.Where(_ => Hearing < 1))
         {
@@ -75,13 +77,13 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         }
 
         member.Engine.Start(Now);
-        CarryOut(member);
+        member.Drain();
         return member;
     }
 
     public void Stop(int node, PeerPresence presence = PeerPresence.Dead)
     {
-        Members[node].IsRunning = false;
+        Members[node].Kill();
         Members[node].Presence = presence;
     }
 
@@ -91,7 +93,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         Members[node].LeavingSince = Now;
         Members[node].LeavesAt = Now + TimeSpan.FromSeconds(seconds);
         Members[node].Engine.BeginShutdown(Now);
-        CarryOut(Members[node]);
+        Members[node].Drain();
     }
 
     /// <summary>Separates the nodes of two sides, which then consider each other dead.</summary>
@@ -135,19 +137,19 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
                 deliver();
             }
 
-            foreach (var member in Members.Values.Where(member => member.IsRunning))
+            foreach (var member in Members.Values.Where(member => member.IsUp))
             {
                 if (Now >= member.GossipAt)
                 {
                     member.GossipAt = Now + GossipDelay;
                     member.Engine.OnPeers(Now, Gossip(member));
-                    CarryOut(member);
+                    member.Drain();
                 }
 
                 if (member.Engine.NextDeadline <= Now)
                 {
                     member.Engine.OnTick(Now);
-                    CarryOut(member);
+                    member.Drain();
                 }
 
                 if (Now >= member.LeavesAt || (member.Engine.MayStop && _random.Next(2) == 0))
@@ -167,7 +169,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         var due = _mail.TryPeek(out _, out var mail) ? Instant.Min(mail.At, end) : end;
         foreach (var member in Members.Values)
         {
-            if (member.IsRunning)
+            if (member.IsUp)
             {
                 due = member.Engine.MayStop ? Now : Instant.Min(Instant.Min(due, member.Engine.NextDeadline), Instant.Min(member.GossipAt, member.LeavesAt));
             }
@@ -185,7 +187,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public Ticket BeginChange(int node, ReadOnlyMemory<byte> body, double seconds)
     {
         Members[node].Engine.Change(Now, NextTicket(), body, Now + TimeSpan.FromSeconds(seconds));
-        CarryOut(Members[node]);
+        Members[node].Drain();
         return _ticket;
     }
 
@@ -193,7 +195,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public Ticket BeginRead(int node, double seconds)
     {
         Members[node].Engine.Read(Now, NextTicket(), Now + TimeSpan.FromSeconds(seconds));
-        CarryOut(Members[node]);
+        Members[node].Drain();
         return _ticket;
     }
 
@@ -201,7 +203,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     public Ticket Recover(int node)
     {
         Members[node].Engine.Recover(Now, NextTicket());
-        CarryOut(Members[node]);
+        Members[node].Drain();
         return _ticket;
     }
 
@@ -217,52 +219,10 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
 
     public bool Saw(int node, AgreementEventKind kind) => Members[node].Events.Exists(happened => happened.Kind == kind);
 
-    public void CarryOut(Member member)
-    {
-        Intercept?.Invoke(member);
-        var outbox = member.Outbox;
-        var (requests, replies, proposals, answers) = (outbox.Requests.ToList(), outbox.Replies.ToList(), outbox.Proposals.ToList(), outbox.Answers.ToList());
-        Results.AddRange(outbox.Results);
-        Surveys.AddRange(outbox.Surveys);
-        member.Events.AddRange(outbox.Events);
-        FailedChanges += outbox.Events.Count(happened => happened.Kind == AgreementEventKind.ReconfigurationFailed);
-        outbox.Clear();
-        foreach (var (to, request) in requests)
-        {
-            Post(member, to, there => there.Engine.OnRequest(Now, member.Setup.Self, Copy(request)));
-        }
+    private bool HaveMet(ScriptedNode one, ScriptedNode other) => one == other || Now >= Instant.Max(one.MeetsAt, other.MeetsAt);
 
-        foreach (var reply in member.HasHungDisk ? [] : replies)
-        {
-            if (reply.Record is { } record)
-            {
-                member.Log.Add(record);
-            }
-
-            if (reply.Reply is { } answer)
-            {
-                Post(member, reply.To.Id, there =>
-                {
-                    if (there.Setup.Self == reply.To)
-                    {
-                        there.Engine.OnReply(Now, member.Setup.Self.Id, Copy(answer));
-                    }
-                });
-            }
-        }
-
-        foreach (var (to, proposal) in proposals)
-        {
-            Post(member, to, there => there.Engine.OnProposal(Now, proposal));
-        }
-
-        foreach (var answer in answers)
-        {
-            Post(member, answer.Id.Session.Id, there => there.Engine.OnAnswer(Now, member.Setup.Self.Id, answer));
-        }
-    }
-
-    private bool HaveMet(Member one, Member other) => one == other || Now >= Instant.Max(one.MeetsAt, other.MeetsAt);
+    private bool Reaches(ScriptedNode from, ScriptedNode to) =>
+        !_cuts.Contains((from.Node, to.Node)) && !_cutLinks.Contains((from.Node, to.Node)) && HaveMet(from, to);
 
     private ClientResult Await(Ticket ticket, double seconds)
     {
@@ -274,20 +234,10 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
         return Results.Find(result => result.Ticket == ticket)!;
     }
 
-    private AcceptorRequest Copy(AcceptorRequest request) =>
-        new AgreementFormat(new ValueFormat(_format)).TryRead(AgreementFormat.Encode(request), out AcceptorRequest read)
-            ? read
-            : throw new InvalidDataException($"{request} is not read as it was written.");
-
-    private AcceptorReply Copy(AcceptorReply reply) =>
-        new AgreementFormat(new ValueFormat(_format)).TryRead(AgreementFormat.Encode(reply), out AcceptorReply read)
-            ? read
-            : throw new InvalidDataException($"{reply} is not read as it was written.");
-
     /// <summary>Sends a message, which arrives later unless a fault prevents it.</summary>
-    public void Post(Member from, NodeId to, Action<Member> deliver)
+    public void Post(ScriptedNode from, NodeId to, Action<ScriptedNode> deliver)
     {
-        var target = Members.Values.FirstOrDefault(member => member.Setup.Self.Id == to);
+        var target = Members.Values.FirstOrDefault(member => member.Self.Id == to);
         if (target is null)
         {
             return;
@@ -302,23 +252,22 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
                 {
                     from.RefusedBy.Add(there.Node);
                 }
-                else if (there.IsRunning && from.Life == life && !_cuts.Contains((from.Node, there.Node))
-                    && !_cutLinks.Contains((from.Node, there.Node)) && HaveMet(from, there))
+                else if (there.IsUp && from.Life == life && Reaches(from, there))
                 {
                     deliver(there);
-                    CarryOut(there);
+                    there.Drain();
                 }
             },
             (Now + TimeSpan.FromMilliseconds(1) + _random.NextDuration(Jitter), _order++));
     }
 
     /// <summary>The other nodes as a node knows them, with the last notice of each.</summary>
-    private IEnumerable<AgreementPeer> Gossip(Member member)
+    private IEnumerable<AgreementPeer> Gossip(ScriptedNode member)
     {
         foreach (var other in Members.Values.Where(other => other.Node != member.Node && HaveMet(member, other)))
         {
             var isHeard = !_cuts.Contains((member.Node, other.Node));
-            if (Hearing < 1 && !other.IsRunning && !Members.Values.Any(third => third.IsRunning && third.Heard.ContainsKey(other.Node)))
+            if (Hearing < 1 && !other.IsUp && !Members.Values.Any(third => third.IsUp && third.Heard.ContainsKey(other.Node)))
             {
                 continue; // no running node remembers it
             }
@@ -326,7 +275,7 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
             if (isHeard && (Hearing >= 1 || _random.NextDouble() < Hearing))
             {
                 member.Heard[other.Node] = new AgreementPeer(
-                    other.Setup.Self.Id, other.Setup.Address, other.IsRunning ? PeerPresence.Present : other.Presence, other.Notice);
+                    other.Self.Id, other.Setup.Address, other.IsUp ? PeerPresence.Present : other.Presence, other.Notice);
             }
 
             if (member.Heard.TryGetValue(other.Node, out var heard))
@@ -335,9 +284,9 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
                 member.RefusedBy.RemoveWhere(node => node == other.Node && !isRefusing);
                 yield return heard with { Presence = isHeard ? heard.Presence : PeerPresence.Dead, IsRefusing = isRefusing };
             }
-            else if (isHeard && other.IsRunning)
+            else if (isHeard && other.IsUp)
             {
-                yield return new AgreementPeer(other.Setup.Self.Id, other.Setup.Address, PeerPresence.Present, null); // it joined, and its notice is on the way
+                yield return new AgreementPeer(other.Self.Id, other.Setup.Address, PeerPresence.Present, null); // it joined, and its notice is on the way
             }
         }
     }
@@ -346,64 +295,5 @@ internal sealed class AgreementEngines(ulong seed = 1, IRegisterFormat? format =
     {
         _ticket = _ticket.Next();
         return _ticket;
-    }
-
-    internal sealed class Member
-    {
-        private readonly NoticeCopy _notice = new();
-
-        public Member(int node, int life, AgreementSetup setup, List<AcceptorRecord> log)
-        {
-            (Node, Life, Setup, Log) = (node, life, setup, log);
-            var acceptor = new Acceptor(setup.Acceptor);
-            foreach (var record in log)
-            {
-                acceptor.Apply(record);
-            }
-
-            Engine = new AgreementEngine(setup, acceptor, Outbox);
-        }
-
-        public int Node { get; }
-
-        public int Life { get; }
-
-        public AgreementSetup Setup { get; }
-
-        public List<AcceptorRecord> Log { get; }
-
-        public AgreementOutbox Outbox { get; } = new();
-
-        public AgreementEngine Engine { get; }
-
-        public List<AgreementEvent> Events { get; } = [];
-
-        /// <summary>Its notice, as the other nodes read it.</summary>
-        public AgreementNotice? Notice => _notice.Of(Engine.Notice);
-
-        public Dictionary<int, AgreementPeer> Heard { get; } = [];
-
-        public bool IsRunning { get; set; } = true;
-
-        public PeerPresence Presence { get; set; } = PeerPresence.Dead;
-
-        /// <summary>The deadline of its shutdown.</summary>
-        public Instant LeavesAt { get; set; } = Instant.Never;
-
-        public Instant LeavingSince { get; set; }
-
-        /// <summary>The time at which it and the other nodes find each other.</summary>
-        public Instant MeetsAt { get; set; }
-
-        /// <summary>Whether its host, or a firewall before it, reports that no process listens.</summary>
-        public bool RefusesConnections { get; set; }
-
-        /// <summary>The nodes that have refused a connection of this one since it last heard of them.</summary>
-        public HashSet<int> RefusedBy { get; } = [];
-
-        /// <summary>Its storage does not answer.</summary>
-        public bool HasHungDisk { get; set; }
-
-        public Instant GossipAt { get; set; }
     }
 }

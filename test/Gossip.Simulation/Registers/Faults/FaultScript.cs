@@ -133,8 +133,8 @@ internal sealed class FaultScript(RegisterWorld world)
     {
         var node = Any();
         var life = node.Life;
-        node.Receive(life, _ => node.Call(static (engine, now) => engine.OnStorageFailed(now)));
-        world.At(Math.Min(world.Now + While().Ticks, _end), () => node.Receive(life, _ => node.Call(static (engine, now) => engine.OnStorageRecovered(now))));
+        node.Receive(life, () => node.Call(static (engine, now) => engine.OnStorageFailed(now)));
+        world.At(Math.Min(world.Now + While().Ticks, _end), () => node.Receive(life, () => node.Call(static (engine, now) => engine.OnStorageRecovered(now))));
     }
 
     private void Cut(Func<int, int, bool> isCut)

@@ -13,13 +13,12 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
 
     private readonly SortedDictionary<int, Heard> _heard = [];
     private readonly HashSet<int> _refusing = [];
-    private readonly NoticeCopy _notice = new();
     private long _beat;
 
     /// <summary>Sends all known notices to a node.</summary>
     public void Tell()
     {
-        _heard[node.Index] = new Heard(node.Life, ++_beat, _notice.Of(node.Engine.Notice), world.Now);
+        _heard[node.Index] = new Heard(node.Life, ++_beat, node.Notice, world.Now);
         var told = _heard.ToArray();
         var to = world.Random.Next(world.Nodes.Count);
         if (to != node.Index)

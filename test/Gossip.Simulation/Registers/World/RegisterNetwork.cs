@@ -49,6 +49,7 @@ internal sealed class RegisterNetwork(RegisterWorld world)
             delay = world.Between(delay, StragglerMax);
         }
 
-        world.After(delay, () => world.Nodes[to].Receive(deliver));
+        var target = world.Nodes[to];
+        world.After(delay, () => target.Receive(() => deliver(target)));
     }
 }

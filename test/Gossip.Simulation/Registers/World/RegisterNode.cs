@@ -1,18 +1,41 @@
 using System.Collections.Immutable;
 using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Simulation.Registers;
 
-/// <summary>A node: its engine with a disk, network, gossip and users. It does the work of the engine's owner.</summary>
-internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeId id, bool isDurable)
+/// <summary>A host in the register's world, with gossip and users. It reports its votes to the checks, and counts what happens to it.</summary>
+internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bool isDurable) : EngineHost(world.Codec)
 {
     private const int BasePort = 1000;
+    private const int Zones = 3;
 
-    private readonly Queue<Action<RegisterNode>> _held = [];
+    // The timeouts are shorter than those of real nodes, so that more happens in one run.
+    private static readonly VoterTiming Seats = new()
+    {
+        Period = TimeSpan.FromMilliseconds(300),
+        DurableTimeout = TimeSpan.FromSeconds(2.5),
+        VolatileTimeout = TimeSpan.FromSeconds(1.5),
+        SilenceTimeout = TimeSpan.FromSeconds(2),
+    };
+
+    private static readonly SuccessionTiming Successions = new()
+    {
+        LossDelay = TimeSpan.FromSeconds(1),
+        MissingDelay = TimeSpan.FromSeconds(3),
+        RecoveryDelay = TimeSpan.FromSeconds(8),
+    };
+
+    private static readonly TransferTiming Transfers = new()
+    {
+        ChunkBytes = 2000,
+        ResendInterval = TimeSpan.FromMilliseconds(50),
+        Retention = TimeSpan.FromSeconds(4),
+    };
+
     private readonly HashSet<ulong> _generations = [];
-    private AgreementOutbox _outbox = new();
-    private Instant _tickAt = Instant.Never;
+    private RegisterDisk _disk = new(world, isDurable);
     private bool _isFounding;
     private bool _hasVoted;
     private bool _hasStorage;
@@ -25,8 +48,6 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
 
     public bool IsDurable { get; } = isDurable;
 
-    public NodeInstance Instance { get; private set; }
-
     public RegisterClock Clock { get; } = new(world, index);
 
     /// <summary>The bootstrap nodes in the options of this node.</summary>
@@ -35,21 +56,9 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
     /// <summary>Whether the process is stopping in order, and therefore offers no vote.</summary>
     public bool IsStopping { get; set; }
 
-    public int Life { get; private set; }
+    public override RegisterDisk Disk => _disk;
 
-    public bool IsUp { get; private set; }
-
-    public bool IsPaused { get; private set; }
-
-    public long DownSince { get; private set; }
-
-    public RegisterDisk Disk { get; private set; } = new(world, isDurable);
-
-    public AcceptorPort Port { get; private set; } = null!;
-
-    public Acceptor Acceptor => Port.Acceptor;
-
-    public AgreementEngine Engine { get; private set; } = null!;
+    public ProcessTimers Timers { get; private set; } = null!;
 
     public Proposer Proposer => Engine.Proposer;
 
@@ -60,16 +69,16 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
     /// <summary>The result of the last recovery on this node.</summary>
     public RegisterSurvey? Survey { get; set; }
 
+    protected override Instant Now => Clock.Now;
+
     /// <summary>Starts the node.</summary>
     /// <param name="isFirst">Whether earlier votes do not count, because there were none, or an operator removed them.</param>
     public void Start(bool isFirst = false)
     {
         isFirst |= Life == 0;
         Life++;
-        IsUp = true;
         IsStopping = false;
         Clock.Begin();
-        Instance = new NodeInstance(Id, Generation());
         _hasVoted = !isFirst && (_hasVoted || Acceptor.Value is not null);
         var replicaId = _hasStorage && (IsDurable || world.Bug.ReusesReplicaIds) ? Acceptor.Self.ReplicaId : world.DrawGuid();
         if (!IsDurable)
@@ -77,91 +86,39 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
             RemoveStorage();
         }
 
-        Port = world.Bug.Port(this, new AcceptorId(Id, replicaId));
-        foreach (var record in Disk.Records)
-        {
-            Port.Replay(record);
-        }
-
-        _outbox = new AgreementOutbox();
-        _tickAt = Instant.Never;
         _isFounding = false;
         _hasStorage = true;
-        Engine = new AgreementEngine(Setup(isFirst), Port.Acceptor, _outbox, Port.Handle);
+        var acceptor = new AcceptorId(Id, replicaId);
+        Boot(CreateSetup(acceptor, isFirst), world.Bug.Port(this, acceptor));
+        Timers = new ProcessTimers(world, this, Clock.ToWorld, () => Call(static (engine, now) => engine.OnTick(now)));
         Client = new NodeClient(world, this);
         Gossip = new RegisterGossip(world, this);
-        var life = Life;
-        world.At(world.Now, () => Receive(life, _ =>
+        Timers.After(TimeSpan.Zero, () =>
         {
             Call((engine, now) => engine.Start(now));
             Client.Begin();
-        }));
-        Every(RegisterGossip.Period, Gossip.Tell);
-    }
-
-    public void Kill()
-    {
-        End();
-        Disk.Crash();
+        });
+        Timers.Every(RegisterGossip.Period, Gossip.Tell);
     }
 
     /// <summary>Stops the process in order. Its records are durable.</summary>
     public void Stop()
     {
-        End();
-        Disk.Close();
+        Disk.FlushAll();
+        Kill();
     }
 
     /// <summary>The next generation starts with empty storage.</summary>
-    public void RemoveStorage() => (Disk, _hasStorage) = (new RegisterDisk(world, IsDurable), false);
-
-    public void Pause() => IsPaused = true;
-
-    public void Resume()
+    public void RemoveStorage()
     {
-        IsPaused = false;
-        while (!IsPaused && IsUp && _held.TryDequeue(out var deliver))
-        {
-            deliver(this);
-        }
+        _disk = new RegisterDisk(world, IsDurable);
+        _hasStorage = false;
     }
 
-    /// <summary>Runs an action in the process, after a pause if there is one.</summary>
-    public void Receive(Action<RegisterNode> what)
-    {
-        if (IsUp && !IsPaused)
-        {
-            what(this);
-        }
-        else if (IsUp)
-        {
-            _held.Enqueue(what);
-        }
-    }
-
-    /// <summary>Runs an action in this process start, but not in a later one.</summary>
-    public void Receive(int life, Action<RegisterNode> what) => Receive(node =>
-    {
-        if (node.Life == life)
-        {
-            what(node);
-        }
-    });
-
-    /// <summary>Delivers a message to the process start that it names.</summary>
-    public void Receive(NodeInstance life, Action<RegisterNode> what) => Receive(node =>
-    {
-        if (node.Instance == life)
-        {
-            what(node);
-        }
-    });
-
-    /// <summary>Calls the engine, and processes its outbox.</summary>
-    public void Call(Action<AgreementEngine, Instant> call)
+    public override void Call(Action<AgreementEngine, Instant> call)
     {
         var (wasLeading, epoch, wasFounding) = (Proposer.IsLeading, Proposer.Register.Epoch, _isFounding);
-        call(Engine, Clock.Now);
+        call(Engine, Now);
         _isFounding = Proposer is { IsReconfiguring: true, Register.Epoch: 0 };
         world.Count(!wasLeading && Proposer.IsLeading, Happening.ProposerChange);
         world.Count(Proposer.Register.Epoch > epoch, Happening.EpochChange);
@@ -182,12 +139,145 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         engine.OnPeers(now, Gossip.Peers());
     });
 
-    private void End()
+    public override void Drain()
     {
-        IsUp = false;
-        DownSince = world.Now;
-        IsPaused = false;
-        _held.Clear();
+        world.Chosen.CheckLearned(Engine);
+        foreach (var happening in Outbox.Events)
+        {
+            world.Count(happening.Kind == AgreementEventKind.Transferred, Happening.WholeTransfer);
+            world.Count(happening.Kind == AgreementEventKind.Reconfigured, Happening.Replacement);
+            world.Count(happening.Kind == AgreementEventKind.ReconfigurationFailed, Happening.StageFailure);
+        }
+
+        Survey = Outbox.Surveys.LastOrDefault() ?? Survey;
+        var results = EmptyOutbox();
+        Timers.TickBy(Engine.NextDeadline);
+        Client.Take(results);
+    }
+
+    public override void Deliver(EnginePacket packet)
+    {
+        if (packet.Kind == MessageKind.AcceptorRequest)
+        {
+            world.Trace.Add((ulong)world.Now);
+        }
+
+        if (packet.Kind is MessageKind.AcceptorRequest or MessageKind.Proposal)
+        {
+            world.Trace.Add(packet.Body);
+        }
+
+        base.Deliver(packet);
+    }
+
+    public override void OnProposal(Proposal proposal) => base.OnProposal(world.Bug.Receive(proposal));
+
+    protected override void OnRequest(NodeInstance from, AcceptorRequest request) => base.OnRequest(from, world.Bug.Receive(this, request));
+
+    protected override void OnReply(NodeId from, AcceptorReply reply)
+    {
+        if (world.Bug.BelievesOneReplica && ClientReads.IsForRead(reply) && reply is Report { Delta: not null } && Engine.Configuration is { } configuration)
+        {
+            foreach (var acceptor in configuration.Acceptors)
+            {
+                base.OnReply(acceptor.Node, reply with { From = acceptor });
+            }
+        }
+
+        world.Count(reply is StateChunk { Target.Revision: 0 }, Happening.RefusedTransfer);
+        world.Count(reply is StateChunk { Base.Revision: > 0, Bytes.IsEmpty: true }, Happening.DifferenceTransfer);
+        base.OnReply(from, world.Bug.Receive(this, reply));
+    }
+
+    protected override void OnAnswer(NodeId from, ProposalAnswer answer)
+    {
+        var waiting = Engine.WaitingCount;
+        base.OnAnswer(from, answer);
+        if (answer.Verdict == Verdict.Stale && Engine.WaitingCount < waiting)
+        {
+            throw new ViolationException("void", $"{answer.Id} is void, although its client waits for it");
+        }
+
+        world.Count(answer.Delta is not null && Engine.WaitingCount < waiting, Happening.ReadByRound);
+    }
+
+    /// <summary>Sends a reply when its record is durable. A vote counts from then on.</summary>
+    protected override void Store(GatedReply gated)
+    {
+        world.Count(gated.Reply is NeedsBase, Happening.NeedsBase);
+        var (seat, value, ballot, register, life) = (Acceptor.VoterId, Acceptor.Value, Acceptor.AcceptedBallot, Acceptor.Register, Life);
+        var holds = gated.Reply is Accepted || (gated.Reply is Installed && !ballot.IsNone);
+        Disk.Append(gated.Record, () => Receive(life, Reply), mayWait: gated.Reply is null || world.Bug.Waits(gated.Reply));
+
+        void Reply()
+        {
+            if (holds)
+            {
+                var split = world.Chosen.Splits;
+                world.Chosen.Vote(seat, register, ballot, value!);
+                world.Count(world.Chosen.Splits > split, Happening.SplitVote);
+            }
+
+            SendReply(gated);
+        }
+    }
+
+    protected override void SendRequest(NodeId to, AcceptorRequest request)
+    {
+        var isFirst = true;
+        foreach (var sent in request.Tag >= ClientReads.FirstTag ? [request] : world.Bug.Send(request))
+        {
+            base.SendRequest(isFirst ? to : sent.To.Node, sent);
+            isFirst = false;
+        }
+    }
+
+    protected override void SendProposal(NodeId to, Proposal proposal)
+    {
+        base.SendProposal(to, proposal);
+        Client.OnSent(to, proposal);
+    }
+
+    protected override void Send(EnginePacket packet)
+    {
+        if (world.Find(packet.To) is { } target)
+        {
+            world.Network.Send(Index, target.Index, node => node.Deliver(packet));
+            if (packet.Kind == MessageKind.AcceptorRequest && !target.IsUp && !world.Network.IsCut(Index, target.Index))
+            {
+                Gossip.OnRefused(target.Index);
+            }
+        }
+        else if (packet.Kind is MessageKind.AcceptorReply or MessageKind.ProposalAnswer)
+        {
+            throw new ViolationException(AgreementCodec.Rule, $"node {Index} answers {packet.To}, which does not exist");
+        }
+    }
+
+    private AgreementSetup CreateSetup(AcceptorId acceptor, bool isFirst)
+    {
+        // A bootstrap node without its earlier storage may have voted. It does not vote again.
+        var mayFound = Founders.Contains(Address) && (isFirst || IsDurable || !_hasVoted || world.Bug.RebindsFounders);
+        return new AgreementSetup
+        {
+            Self = new NodeInstance(Id, Generation()),
+            Acceptor = acceptor,
+            Address = Address,
+            Cluster = "simulated",
+            Format = world.Setup.Format,
+            Bootstrap = !mayFound ? BootstrapPlan.Never
+                : world.Setup.IsByNumber ? new BootstrapPlan(BootstrapMode.Expected, [], (Founders.Length / 2) + 1, Founders.Length)
+                : new BootstrapPlan(BootstrapMode.Listed, Founders),
+            IsDurable = IsDurable,
+            Zone = $"{(char)('a' + (Index % Zones))}",
+            OpenCount = Life,
+            RandomSeed = world.Random.NextUInt64(),
+            ProposerTiming = new ProposerTiming { SessionRetention = world.Setup.SessionRetention },
+            BootstrapTiming = world.Setup.Founding,
+            VoterTiming = Seats,
+            SuccessionTiming = Successions,
+            TransferTiming = Transfers,
+        };
     }
 
     /// <summary>Gets the generation of a new process start from the wall clock. It can be lower than the previous one if the clock was set back.</summary>
@@ -199,192 +289,12 @@ internal sealed partial class RegisterNode(RegisterWorld world, int index, NodeI
         }
 
         var generation = HybridTimestamp.ToMicros(Clock.Wall);
-        world.Count(Life > 1 && generation < Instance.Generation, Happening.ClockWentBack);
+        world.Count(Life > 1 && generation < Self.Generation, Happening.ClockWentBack);
         while (!_generations.Add(generation))
         {
             generation++; // two process starts in the same microsecond are not simulated
         }
 
         return generation;
-    }
-
-    private void Drain()
-    {
-        world.Chosen.CheckLearned(Engine);
-        foreach (var (to, request) in _outbox.Requests)
-        {
-            var isFirst = true;
-            foreach (var sent in request.Tag >= ClientReads.FirstTag ? [request] : world.Bug.Send(request))
-            {
-                SendRequest(isFirst ? to : sent.To.Node, sent);
-                isFirst = false;
-            }
-        }
-
-        foreach (var gated in _outbox.Replies)
-        {
-            Reply(gated);
-        }
-
-        foreach (var (to, proposal) in _outbox.Proposals)
-        {
-            Client.Send(to, proposal);
-        }
-
-        foreach (var answer in _outbox.Answers)
-        {
-            var (from, session, bytes) = (Id, answer.Id.Session, ProposalFormat.Encode(answer));
-            world.Network.Send(Index, world.Find(session.Id)!.Index, node => node.Receive(session, _ => node.OnAnswer(from, bytes)));
-        }
-
-        foreach (var happening in _outbox.Events)
-        {
-            world.Count(happening.Kind == AgreementEventKind.Transferred, Happening.WholeTransfer);
-            world.Count(happening.Kind == AgreementEventKind.Reconfigured, Happening.Replacement);
-            world.Count(happening.Kind == AgreementEventKind.ReconfigurationFailed, Happening.StageFailure);
-        }
-
-        Survey = _outbox.Surveys.LastOrDefault() ?? Survey;
-        var results = _outbox.Results.ToList();
-        _outbox.Clear();
-        ScheduleTick();
-        Client.Take(results);
-    }
-
-    private void SendRequest(NodeId to, AcceptorRequest request)
-    {
-        if (world.Find(to) is { } target)
-        {
-            var bytes = AgreementFormat.Encode(request);
-            var from = Instance;
-            world.Network.Send(Index, target.Index, node => node.OnRequest(from, bytes));
-            if (!target.IsUp && !world.Network.IsCut(Index, target.Index))
-            {
-                Gossip.OnRefused(target.Index);
-            }
-        }
-    }
-
-    private void OnRequest(NodeInstance from, byte[] bytes)
-    {
-        if (!world.Format.TryRead(bytes, out AcceptorRequest request))
-        {
-            throw new ViolationException("codec", $"a request of {bytes.Length} bytes cannot be read");
-        }
-
-        CheckSent(request);
-        world.Trace.Add((ulong)world.Now);
-        world.Trace.Add(bytes);
-        Call((engine, now) => engine.OnRequest(now, from, world.Bug.Receive(this, request)));
-    }
-
-    /// <summary>Sends a reply when its record is durable. A vote counts from then on.</summary>
-    private void Reply(GatedReply gated)
-    {
-        world.Count(gated.Reply is NeedsBase, Happening.NeedsBase);
-        var (seat, value, ballot, register, own) = (Acceptor.VoterId, Acceptor.Value, Acceptor.AcceptedBallot, Acceptor.Register, Life);
-        var holds = gated.Reply is Accepted || (gated.Reply is Installed && !ballot.IsNone);
-        Disk.Append(
-            gated.Record,
-            () => Receive(own, _ =>
-            {
-                if (gated.Reply is not { } reply)
-                {
-                    return;
-                }
-
-                if (holds)
-                {
-                    var split = world.Chosen.Splits;
-                    world.Chosen.Vote(seat, register, ballot, value!);
-                    world.Count(world.Chosen.Splits > split, Happening.SplitVote);
-                }
-
-                var answer = AgreementFormat.Encode(reply);
-                world.Network.Send(Index, world.Find(gated.To.Id)!.Index, node => node.Receive(gated.To, _ => node.OnReply(Id, answer)));
-            }),
-            gated.Reply is null || world.Bug.Waits(gated.Reply));
-    }
-
-    private void OnReply(NodeId from, byte[] bytes)
-    {
-        if (!world.Format.TryRead(bytes, out AcceptorReply reply))
-        {
-            throw new ViolationException("codec", $"a reply of {bytes.Length} bytes cannot be read");
-        }
-
-        if (world.Bug.BelievesOneReplica && ClientReads.IsForRead(reply) && reply is Report { Delta: not null } && Engine.Configuration is { } configuration)
-        {
-            foreach (var acceptor in configuration.Acceptors)
-            {
-                Call((engine, now) => engine.OnReply(now, acceptor.Node, reply with { From = acceptor }));
-            }
-        }
-
-        CheckSent(reply);
-        world.Count(reply is StateChunk { Target.Revision: 0 }, Happening.RefusedTransfer);
-        world.Count(reply is StateChunk { Base.Revision: > 0, Bytes.IsEmpty: true }, Happening.DifferenceTransfer);
-        Call((engine, now) => engine.OnReply(now, from, world.Bug.Receive(this, reply)));
-    }
-
-    private void OnAnswer(NodeId from, byte[] bytes)
-    {
-        if (!world.Proposals.TryRead(bytes, out ProposalAnswer answer))
-        {
-            throw new ViolationException("codec", $"an answer of {bytes.Length} bytes cannot be read");
-        }
-
-        CheckSent(answer);
-        var waiting = Engine.WaitingCount;
-        Call((engine, now) => engine.OnAnswer(now, from, answer));
-        if (answer.Verdict == Verdict.Stale && Engine.WaitingCount < waiting)
-        {
-            throw new ViolationException("void", $"{answer.Id} is void, although its client waits for it");
-        }
-
-        world.Count(answer.Delta is not null && Engine.WaitingCount < waiting, Happening.ReadByRound);
-    }
-
-    private static void CheckSent(object message)
-    {
-        if (WholeValue.In(message) is { State.IsLarge: true })
-        {
-            throw new ViolationException("codec", $"a large state travelled whole in a {message.GetType().Name}");
-        }
-    }
-
-    private void ScheduleTick()
-    {
-        if (Engine.NextDeadline < _tickAt)
-        {
-            var life = Life;
-            var at = _tickAt = Engine.NextDeadline;
-            world.At(Clock.ToWorld(at), () => Receive(life, _ => OnTick(at)));
-        }
-    }
-
-    private void OnTick(Instant at)
-    {
-        if (at == _tickAt)
-        {
-            _tickAt = Instant.Never;
-        }
-
-        Call((engine, now) => engine.OnTick(now));
-    }
-
-    private void Every(TimeSpan period, Action action)
-    {
-        var life = Life;
-        world.After(world.Between(TimeSpan.Zero, period), Again);
-
-        void Again()
-        {
-            if (IsUp && Life == life)
-            {
-                Receive(life, _ => action());
-                world.After(period, Again);
-            }
-        }
     }
 }

@@ -5,21 +5,18 @@ using Gossip.Primitives;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>Nodes that agree on one table, in virtual time on one thread. The seed determines everything.</summary>
-internal sealed class RegisterWorld
+internal sealed class RegisterWorld : Timeline
 {
-    private readonly PriorityQueue<Action, (long At, long Sequence)> _events = new();
     private readonly List<ImmutableArray<AcceptorId>> _targets = [];
-    private long _sequence;
     private long _targetsEpoch;
 
     public RegisterWorld(RegisterSetup setup, RegisterBug? bug = null)
+        : base(setup.Seed)
     {
         Setup = setup;
         Bug = bug ?? new RegisterBug();
-        Random = new SeededRandom(setup.Seed);
         Network = new RegisterNetwork(this);
-        var values = new ValueFormat(setup.Format);
-        (Format, Records, Proposals) = (new AgreementFormat(values), new RecordFormat(values), new ProposalFormat(values));
+        Codec = new AgreementCodec(setup.Format);
         for (var i = 0; i < setup.Nodes; i++)
         {
             Nodes.Add(new RegisterNode(this, i, new NodeId(new UInt128(Random.NextUInt64(), Random.NextUInt64())), setup.IsDurable(i)));
@@ -38,15 +35,9 @@ internal sealed class RegisterWorld
 
     public RegisterBug Bug { get; }
 
-    public SeededRandom Random { get; }
-
     public RegisterNetwork Network { get; }
 
-    public AgreementFormat Format { get; }
-
-    public RecordFormat Records { get; }
-
-    public ProposalFormat Proposals { get; }
+    public AgreementCodec Codec { get; }
 
     public List<RegisterNode> Nodes { get; } = [];
 
@@ -55,8 +46,6 @@ internal sealed class RegisterWorld
     public TableHistory History { get; } = new();
 
     public ChosenChain Chosen { get; } = new();
-
-    public TraceHash Trace { get; } = new();
 
     /// <summary>The addresses of the bootstrap nodes.</summary>
     public ImmutableArray<NodeEndpoint> Founders => [.. Nodes.Take(Setup.Founders).Select(node => node.Address)];
@@ -68,10 +57,6 @@ internal sealed class RegisterWorld
 
     /// <summary>Whether users start no new calls.</summary>
     public bool IsResting { get; set; }
-
-    public long Now { get; private set; }
-
-    public long Events { get; private set; }
 
     /// <summary>The configurations that must keep a majority: the latest one, the previous one, and the possible next ones.</summary>
     public IEnumerable<ImmutableArray<AcceptorId>> Precious =>
@@ -116,34 +101,7 @@ internal sealed class RegisterWorld
 
     public RegisterNode? Find(NodeId id) => Nodes.Find(node => node.Id == id);
 
-    public void After(TimeSpan delay, Action action) => At(Now + delay.Ticks, action);
-
-    public void At(long at, Action action) => _events.Enqueue(action, (Math.Max(at, Now), _sequence++));
-
-    /// <summary>Runs the world for a time, or until a condition holds.</summary>
-    public bool Run(TimeSpan time, Func<bool>? until = null)
-    {
-        var end = Now + time.Ticks;
-        while (until?.Invoke() != true)
-        {
-            if (!_events.TryPeek(out _, out var key) || key.At > end)
-            {
-                Now = end;
-                return until is null;
-            }
-
-            var action = _events.Dequeue();
-            Now = key.At;
-            Events++;
-            action();
-        }
-
-        return true;
-    }
-
     public TimeSpan Between(TimeSpan least, TimeSpan most) => least + TimeSpan.FromTicks(Random.NextTicks((most - least).Ticks));
-
-    public bool Chance(double probability) => Random.NextDouble() < probability;
 
     /// <summary>Gets the list of bootstrap nodes in the options of a node. In some worlds the lists differ in their entries and lengths.</summary>
     private ImmutableArray<NodeEndpoint> FoundersAsToldTo(int node)

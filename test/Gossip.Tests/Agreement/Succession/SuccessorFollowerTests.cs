@@ -171,7 +171,7 @@ public sealed class SuccessorFollowerTests
     private void Recover(int node)
     {
         _cluster[node].Engine.Recover(_cluster.Now, new Ticket(_cluster.Now.Ticks));
-        _cluster.CarryOut(_cluster[node]);
+        _cluster[node].Drain();
         _cluster.Run(5);
         Assert.Null(_cluster.Surveys[^1].Refusal);
     }

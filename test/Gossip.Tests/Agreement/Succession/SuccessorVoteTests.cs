@@ -103,7 +103,7 @@ public sealed class SuccessorVoteTests
         cluster.Stop(1);
         if (hasPromised)
         {
-            cluster[0].Log.Add(new PromiseRecord(Vote));
+            cluster[0].Disk.Append(new PromiseRecord(Vote), static () => { });
         }
 
         var corrected = new BootstrapPlan(BootstrapMode.Listed, [Endpoints[0], Endpoints[2]]);

@@ -83,7 +83,7 @@ public sealed class ValueDifferencesTests
     private void AssertNoWholeValue() =>
         Assert.DoesNotContain(_sent, static sent => sent.Message is Accept or Promise && WholeValue.In(sent.Message) is not null);
 
-    private void Record(AgreementEngines.Member member)
+    private void Record(ScriptedNode member)
     {
         var requests = member.Outbox.Requests.Where(sent => sent.To != member.Setup.Self.Id).Select(static sent => (object?)sent.Request);
         var replies = member.Outbox.Replies.Where(sent => sent.To != member.Setup.Self).Select(static sent => sent.Reply);

@@ -54,13 +54,13 @@ public sealed class StandbyTests
             Assert.True(_cluster.Insert(0, $"{row}"));
             _cluster.Run(1);
             Assert.Equal(row, StoredRows());
-            Assert.True(_cluster[1].Log[^1] is AcceptRecord { Delta.Full: null });
+            Assert.True(_cluster[1].Disk.Records.Last() is AcceptRecord { Delta.Full: null });
         }
 
-        var records = _cluster[1].Log.Count;
+        var records = _cluster[1].Disk.Count;
         _cluster.Run(30);
 
-        Assert.Equal(records, _cluster[1].Log.Count);
+        Assert.Equal(records, _cluster[1].Disk.Count);
     }
 
     [Fact]
@@ -115,5 +115,5 @@ public sealed class StandbyTests
         Assert.Equal([Acceptor(0)], _cluster[1].Engine.Configuration!.Acceptors);
     }
 
-    private int StoredRows() => ((TableState)Gossip.Agreement.Acceptor.Restore(Acceptor(1), _cluster[1].Log).Value!.State).Rows.Count;
+    private int StoredRows() => ((TableState)Gossip.Agreement.Acceptor.Restore(Acceptor(1), _cluster[1].Disk.Records).Value!.State).Rows.Count;
 }

@@ -306,7 +306,7 @@ public sealed class VoterFailureTests
     private void Remove(int node, int caller)
     {
         Assert.True(_cluster[caller].Engine.RequestRemoval(Acceptor(node).Node));
-        _cluster.CarryOut(_cluster[caller]);
+        _cluster[caller].Drain();
         _cluster.Run(2);
     }
 

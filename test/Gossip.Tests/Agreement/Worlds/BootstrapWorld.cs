@@ -262,7 +262,7 @@ internal sealed class BootstrapWorld
         }
     }
 
-    private bool IsRunning(int node) => _cluster.Members.GetValueOrDefault(node)?.IsRunning == true;
+    private bool IsRunning(int node) => _cluster.Members.GetValueOrDefault(node)?.IsUp == true;
 
     private void Say(string what) => _order.Add(string.Create(CultureInfo.InvariantCulture, $"{Seconds - 3600:F1} {what}"));
 

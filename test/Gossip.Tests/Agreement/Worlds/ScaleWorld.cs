@@ -57,7 +57,7 @@ internal sealed class ScaleWorld
     private double Seconds => (_cluster.Now - Instant.Zero).TotalSeconds;
 
     private List<int> Running =>
-        [.. _cluster.Members.Values.Where(member => member.IsRunning && member.LeavesAt == Instant.Never).Select(member => member.Node)];
+        [.. _cluster.Members.Values.Where(member => member.IsUp && member.LeavesAt == Instant.Never).Select(member => member.Node)];
 
     /// <param name="seed">Determines the run.</param>
     /// <param name="nodes">The number of nodes.</param>
@@ -80,7 +80,7 @@ internal sealed class ScaleWorld
         Demand("after the founding", 20);
         for (var turn = 0; turn < Turns && Violation is null; turn++)
         {
-            List<int> away = [.. Enumerable.Range(0, _nodes).Except(_cluster.Members.Values.Where(member => member.IsRunning).Select(member => member.Node))];
+            List<int> away = [.. Enumerable.Range(0, _nodes).Except(_cluster.Members.Values.Where(member => member.IsUp).Select(member => member.Node))];
             if (away.Count > 0 && _random.Next(2) == 0)
             {
                 Each(Some(away), Start);
@@ -104,7 +104,7 @@ internal sealed class ScaleWorld
     {
         StopsOfAll++;
         Each(Shuffled(Running), Stop);
-        while (_cluster.Members.Values.Any(member => member.IsRunning))
+        while (_cluster.Members.Values.Any(member => member.IsUp))
         {
             Run(Slice);
         }
@@ -187,7 +187,7 @@ internal sealed class ScaleWorld
             if (Seconds > end)
             {
                 var members = _cluster.Members.Values.Select(member =>
-                    $"{member.Node} {(member.IsRunning ? member.LeavesAt < Instant.Never ? "leaving" : "up" : "down")} "
+                    $"{member.Node} {(member.IsUp ? member.LeavesAt < Instant.Never ? "leaving" : "up" : "down")} "
                     + $"{member.Engine.Configuration}, {member.Engine.Diagnosis.DescribeUnavailability(_cluster.Now)}");
                 Break($"no table {when}: {string.Join("; ", members)}");
             }
@@ -208,7 +208,7 @@ internal sealed class ScaleWorld
         foreach (var member in _cluster.Members.Values)
         {
             var historyId = member.Engine.HistoryId;
-            if (historyId.IsNone || !member.IsRunning)
+            if (historyId.IsNone || !member.IsUp)
             {
                 continue;
             }

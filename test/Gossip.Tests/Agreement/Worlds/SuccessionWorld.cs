@@ -310,7 +310,7 @@ internal sealed class SuccessionWorld
         }
     }
 
-    private bool IsRunning(int node) => _cluster.Members.GetValueOrDefault(node)?.IsRunning == true;
+    private bool IsRunning(int node) => _cluster.Members.GetValueOrDefault(node)?.IsUp == true;
 
     /// <summary>Whether it has seen the table since its start.</summary>
     private bool Remembers(int node) => _clients[node].Seen is not null;

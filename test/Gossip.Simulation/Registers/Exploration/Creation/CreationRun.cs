@@ -17,8 +17,8 @@ internal sealed class CreationRun
     private readonly CreationScene _scene;
     private readonly AgreementEngines _cluster;
     private readonly int[] _nodes = [.. Enumerable.Range(0, Places)];
-    private readonly Dictionary<AgreementEngines.Member, Phase> _phases = [];
-    private AgreementEngines.Member? _holder;
+    private readonly Dictionary<ScriptedNode, Phase> _phases = [];
+    private ScriptedNode? _holder;
     private Instant _begunAt;
     private int? _cutOff;
     private bool _wasCut;
@@ -33,7 +33,7 @@ internal sealed class CreationRun
     /// <summary>The states that the run has passed after its last fault, each with a time at which it held.</summary>
     public List<(string State, TimeSpan At)> States { get; } = [];
 
-    private IEnumerable<AgreementEngines.Member> Running => _cluster.Members.Values.Where(static member => member.IsRunning);
+    private IEnumerable<ScriptedNode> Running => _cluster.Members.Values.Where(static member => member.IsUp);
 
     private bool IsSettled => Running.All(member => member.Engine is { IsVoter: true, IsQuorate: true, Acceptor.IsVoter: true } engine
         && engine.HistoryId == Running.First().Engine.HistoryId);
@@ -138,7 +138,7 @@ internal sealed class CreationRun
             : setup.Acceptor with { ReplicaId = UnlistedVoters.Mark(new Guid([.. Enumerable.Reverse(setup.Acceptor.ReplicaId.ToByteArray())])) },
     };
 
-    private void Observe(AgreementEngines.Member member)
+    private void Observe(ScriptedNode member)
     {
         var phase = Phase.Of(member.Engine);
         if (_phases.GetValueOrDefault(member) == phase)
@@ -178,7 +178,7 @@ internal sealed class CreationRun
         var stuck = Running.Where(member => rows[Array.IndexOf(_nodes, member.Node)] == "?").Select(static member => member.Engine)
             .FirstOrDefault(engine => !mayIgnoreOthers || engine.Diagnosis.DescribeSupersedingRegister() is null);
         Demand(stuck is null, "progress", stuck?.Diagnosis.DescribeUnavailability(_cluster.Now));
-        Demand(mayIgnoreOthers || _holder is not { IsRunning: true } || rows.TrueForAll(static keys => keys == Row), "writes-stay", "a surviving copy is lost");
+        Demand(mayIgnoreOthers || _holder is not { IsUp: true } || rows.TrueForAll(static keys => keys == Row), "writes-stay", "a surviving copy is lost");
     }
 
     private static void Demand(bool holds, string rule, string? problem)
