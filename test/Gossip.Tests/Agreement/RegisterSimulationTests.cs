@@ -154,7 +154,7 @@ public sealed class RegisterSimulationTests
     [Long(IsPatient = true)]
     [InlineData(nameof(SkippedFlush), 1)]
     [InlineData(nameof(LowerBallot), 1)]
-    [InlineData(nameof(ForgottenSeal), 444)]
+    [InlineData(nameof(ForgottenSeal), 102)]
     [InlineData(nameof(UnchosenSeal), 1)]
     [InlineData(nameof(RepeatedInstall), 145)]
     [InlineData(nameof(SealedRead), 1)]
