@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Reflection;
 using Gossip;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
@@ -36,6 +37,25 @@ public sealed class ClientMembershipTests : IAsyncDisposable
         await AddClientAsync(control);
         Assert.NotEqual(0, await CountReadsDuringAsync(control));
         Assert.Equal(1, control.Refused);
+    }
+
+    /// <summary>Orleans rejects a call whose part of the grain directory is on a crashed silo, and one that an overloaded gateway sheds.</summary>
+    [Theory]
+    [InlineData(typeof(OrleansMessageRejectionException))]
+    [InlineData(typeof(GatewayTooBusyException))]
+    public async Task Call_that_Orleans_rejects_leaves_the_next_questions_without_reads(Type rejection)
+    {
+        await AddSiloAsync(static _ => { });
+        var questions = new Questions();
+        await AddClientAsync(questions);
+
+        const BindingFlags AnyConstructor = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+        questions.NextFailure = (Exception)rejection.GetConstructor(AnyConstructor, [typeof(string)])!.Invoke(["Rejected."]);
+        await Awaiting.UntilAsync(() => questions.NextFailure is null);
+        await questions.AwaitMoreAsync(1);
+
+        Assert.Equal(0, await CountReadsDuringAsync(questions));
+        Assert.DoesNotContain(_cluster.Warnings.Lines, static line => line.Contains("Could not get the list of silos", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -132,6 +152,9 @@ public sealed class ClientMembershipTests : IAsyncDisposable
 
         public bool AllowsNothing { get; init; }
 
+        /// <summary>Fails one call for a copy.</summary>
+        public Exception? NextFailure { get; set; }
+
         public int ForCopies { get; private set; }
 
         public int Answered { get; private set; }
@@ -155,6 +178,12 @@ public sealed class ClientMembershipTests : IAsyncDisposable
             {
                 await context.Invoke();
                 return;
+            }
+
+            if (isForCopy && NextFailure is { } failure)
+            {
+                NextFailure = null;
+                throw failure;
             }
 
             if (AllowsNothing || (AllowsOnlyManagement && isForCopy))
