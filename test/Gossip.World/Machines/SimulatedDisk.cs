@@ -78,6 +78,11 @@ internal sealed class SimulatedDisk(SeededRandom random)
     /// <summary>Copies the files as they are now, as a snapshot of the machine does.</summary>
     public void CopyTo(SimulatedDisk copy, string pattern = "*")
     {
+        if (!Directory.Exists(Folder))
+        {
+            return; // no node has used this disk yet
+        }
+
         foreach (var file in Directory.GetFiles(Folder, pattern, SearchOption.AllDirectories))
         {
             var target = Path.Combine(copy.Folder, Path.GetRelativePath(Folder, file));
