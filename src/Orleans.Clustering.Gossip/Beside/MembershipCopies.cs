@@ -22,7 +22,7 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
 
     private bool IsRefused => _refusedAt is { } time && TimeProvider.System.GetElapsedTime(time) < RefusalPause;
 
-    /// <summary>Gets the latest copy. Returns null if no silo has the grain, as before version 0.6, or if a filter or Orleans refuses the call.</summary>
+    /// <summary>Gets the latest copy. Returns null if no silo has the grain, as before version 0.6, or if a call filter refuses the call.</summary>
     /// <param name="alive">The silos that gossip calls alive. Any other one may be cut off, so the next call avoids it.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<MembershipCopy?> FetchAsync(IReadOnlySet<SiloAddress> alive, CancellationToken cancellationToken)
@@ -51,8 +51,9 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
         return _latest;
     }
 
-    /// <summary>Orleans rejects calls after a crash and under overload. Unlike a filter's refusal, that says nothing about the next call.</summary>
-    private static bool IsRejectionByOrleans(Exception error) => error is OrleansMessageRejectionException or GatewayTooBusyException;
+    /// <summary>A living gateway rejects the call if the key's part of the grain directory is on a failed silo.</summary>
+    private static bool IsSignOfFailedSilo(Exception error) =>
+        error is TimeoutException or SiloUnavailableException or ConnectionFailedException or OrleansMessageRejectionException;
 
     private async Task<MembershipCopy?> CallAsync(CancellationToken cancellationToken)
     {
@@ -60,19 +61,15 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
         {
             return await grains.GetGrain<IMembershipCopyGrain>(_key).GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (_latest is not null && e is TimeoutException or SiloUnavailableException or ConnectionFailedException)
+        catch (Exception e) when (_latest is not null && IsSignOfFailedSilo(e))
         {
             ChangeGateway();
-            throw; // one failed gateway must not send all clients to the database
+            throw; // one failed silo must not send all clients to the database
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             ChangeGateway();
-            if (!IsRejectionByOrleans(e))
-            {
-                _refusedAt = TimeProvider.System.GetTimestamp();
-            }
-
+            _refusedAt = TimeProvider.System.GetTimestamp();
             LogNoCopy(e.Message);
             return null;
         }

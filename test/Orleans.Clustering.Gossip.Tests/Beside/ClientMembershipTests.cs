@@ -39,23 +39,19 @@ public sealed class ClientMembershipTests : IAsyncDisposable
         Assert.Equal(1, control.Refused);
     }
 
-    /// <summary>Orleans rejects a call whose part of the grain directory is on a crashed silo, and one that an overloaded gateway sheds.</summary>
-    [Theory]
-    [InlineData(typeof(OrleansMessageRejectionException))]
-    [InlineData(typeof(GatewayTooBusyException))]
-    public async Task Call_that_Orleans_rejects_leaves_the_next_questions_without_reads(Type rejection)
+    /// <summary>Orleans rejects a call whose part of the grain directory is on a crashed silo. That exception has no public constructor.</summary>
+    [Fact]
+    public async Task Call_that_Orleans_rejects_causes_no_reads()
     {
         await AddSiloAsync(static _ => { });
         var questions = new Questions();
         await AddClientAsync(questions);
+        var constructor = typeof(OrleansMessageRejectionException).GetConstructor(BindingFlags.Instance | BindingFlags.NonPublic, [typeof(string)])!;
 
-        const BindingFlags AnyConstructor = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
-        questions.NextFailure = (Exception)rejection.GetConstructor(AnyConstructor, [typeof(string)])!.Invoke(["Rejected."]);
-        await Awaiting.UntilAsync(() => questions.NextFailure is null);
-        await questions.AwaitMoreAsync(1);
+        questions.NextFailure = (Exception)constructor.Invoke(["Rejected."]);
 
         Assert.Equal(0, await CountReadsDuringAsync(questions));
-        Assert.DoesNotContain(_cluster.Warnings.Lines, static line => line.Contains("Could not get the list of silos", StringComparison.Ordinal));
+        Assert.Null(questions.NextFailure);
     }
 
     [Fact]
