@@ -17,6 +17,10 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Slow]
     public Task Scripts_violate_no_rule() => PlayAsync("scripts");
 
+    [Fact]
+    [Slow]
+    public Task Disk_of_a_node_that_never_ran_can_be_moved() => PlayAsync("deployments 846037228 1");
+
     /// <summary>A script that passes shows a fix. Move it to <c>Scripts.All</c> then, and remove its limit from the manual.</summary>
     [Fact]
     [Slow]
