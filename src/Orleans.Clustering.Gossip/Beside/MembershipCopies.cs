@@ -51,20 +51,16 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
         return _latest;
     }
 
-    /// <summary>A living gateway rejects the call if the key's part of the grain directory is on a failed silo.</summary>
-    private static bool IsSignOfFailedSilo(Exception error) =>
-        error is TimeoutException or SiloUnavailableException or ConnectionFailedException or OrleansMessageRejectionException;
-
     private async Task<MembershipCopy?> CallAsync(CancellationToken cancellationToken)
     {
         try
         {
             return await grains.GetGrain<IMembershipCopyGrain>(_key).GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (_latest is not null && IsSignOfFailedSilo(e))
+        catch (Exception e) when (_latest is not null && e is TimeoutException or SiloUnavailableException or ConnectionFailedException)
         {
             ChangeGateway();
-            throw; // one failed silo must not send all clients to the database
+            throw; // one failed gateway must not send all clients to the database
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Reflection;
 using Gossip;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
@@ -37,21 +36,6 @@ public sealed class ClientMembershipTests : IAsyncDisposable
         await AddClientAsync(control);
         Assert.NotEqual(0, await CountReadsDuringAsync(control));
         Assert.Equal(1, control.Refused);
-    }
-
-    /// <summary>Orleans rejects a call whose part of the grain directory is on a crashed silo. That exception has no public constructor.</summary>
-    [Fact]
-    public async Task Call_that_Orleans_rejects_causes_no_reads()
-    {
-        await AddSiloAsync(static _ => { });
-        var questions = new Questions();
-        await AddClientAsync(questions);
-        var constructor = typeof(OrleansMessageRejectionException).GetConstructor(BindingFlags.Instance | BindingFlags.NonPublic, [typeof(string)])!;
-
-        questions.NextFailure = (Exception)constructor.Invoke(["Rejected."]);
-
-        Assert.Equal(0, await CountReadsDuringAsync(questions));
-        Assert.Null(questions.NextFailure);
     }
 
     [Fact]
@@ -148,9 +132,6 @@ public sealed class ClientMembershipTests : IAsyncDisposable
 
         public bool AllowsNothing { get; init; }
 
-        /// <summary>Fails one call for a copy.</summary>
-        public Exception? NextFailure { get; set; }
-
         public int ForCopies { get; private set; }
 
         public int Answered { get; private set; }
@@ -174,12 +155,6 @@ public sealed class ClientMembershipTests : IAsyncDisposable
             {
                 await context.Invoke();
                 return;
-            }
-
-            if (isForCopy && NextFailure is { } failure)
-            {
-                NextFailure = null;
-                throw failure;
             }
 
             if (AllowsNothing || (AllowsOnlyManagement && isForCopy))
