@@ -25,9 +25,7 @@ public static class OrderedNode
         types.Register<Question>(301);
         types.Register<Answer>(302);
         types.Register<Visit>(303);
-#if FORMS
         types.AddCodec(new Tests.Messaging.StandInForOrleans());
-#endif
     }
 
     /// <summary>Runs until the input ends.</summary>
@@ -35,7 +33,7 @@ public static class OrderedNode
     /// <param name="key">Seals all traffic; empty: nothing does.</param>
     /// <param name="seeds">Other nodes; without any this one makes the table.</param>
     /// <param name="isClient">Whether the node is a client.</param>
-    /// <param name="configure">Sets options that not every version has.</param>
+    /// <param name="configure">Sets further options.</param>
     public static async Task RunAsync(string cluster, string key, string[] seeds, bool isClient = false, Action<GossipOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -106,13 +104,11 @@ public static class OrderedNode
                     ["keys"] => string.Join(' ', (await node.Table.ReadAllAsync()).Rows.Select(row => row.Key)),
                     ["clear"] => await ClearAsync(),
                     ["stop"] => await StopAsync(node),
-#if STORE
                     ["set", var key, var text] => $"{await node.Store.SetAsync(key, text) is not null}",
                     ["get", var key] => (await node.Store.GetAsync(key))?.ReadText() ?? "none",
-                    ["voters"] => $"{(await node.GetCoordinationStatusAsync())?.Acceptors.Length}",
+                    ["voters"] => $"{(await node.GetCoordinationStatusAsync())?.Voters.Length}",
                     ["note", var key] => (await node.Store.GetAsync(key))!.Read<Note>().Text,
                     ["lock", var name] => $"{(await node.Locks.TryAcquireAsync(name))?.Token}",
-#endif
                     _ => "unknown order",
                 };
             }

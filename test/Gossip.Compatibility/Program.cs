@@ -1,22 +1,19 @@
-// Compiles in the source of any released version, so it uses only what every version has. See README.md.
+using Gossip.Compatibility;
+
+// Compiles in the source of the last release too. See README.md.
 //
 //   node CLUSTER KEY [SEED]   a node that takes its orders line by line; it ends with its input
 //   client CLUSTER KEY SEED   the same as a client
-//   pod CLUSTER FILE          a node whose seeds file lists all nodes, from version 0.4 on
-//   zoned CLUSTER ZONE [SEED] a node in a zone
+//   pod CLUSTER FILE          a node whose seeds file lists all nodes
 //   tables FOLDER             writes data directories of the table, as text
 //   packets TESTS.DLL         prints the golden packets of that version's own tests, as text
 //
-// With -p:Silo=true, from version 0.2 on:
+// With -p:Silo=true:
 //
 //   fill DIRECTORY            fills a silo's new store, and prints its contents and its files, as text
-//   large DIRECTORY           the same with a large store, from version 0.3 on
-//   values DIRECTORY          the same with values in Orleans' format and cookie keys, from version 0.4 on
-//   show DIRECTORY            prints the contents of a silo's store
-//   grow DIRECTORY            writes past the limit of version 0.2
-
-using Gossip.Compatibility;
-
+//   large DIRECTORY           the same with a large store
+//   values DIRECTORY          the same with values in Orleans' format and cookie keys
+//   backup DIRECTORY          prints the contents of a silo's new store and its backup, as text
 switch (args)
 {
     case ["node", var cluster, var key, .. var seeds]:
@@ -25,21 +22,16 @@ switch (args)
     case ["client", var cluster, var key, .. var seeds]:
         await OrderedNode.RunAsync(cluster, key, seeds, isClient: true);
         return 0;
-    case ["zoned", var cluster, var zone, .. var seeds]:
-        await OrderedNode.RunAsync(cluster, key: "", seeds, configure: options => options.Table!.Zone = zone);
-        return 0;
     case ["tables", var folder]:
         await StoredTables.WriteAsync(folder);
         return 0;
     case ["packets", var tests]:
         GoldenBytes.Print(tests);
         return 0;
-#if LIST
     case ["pod", var cluster, var list]:
         await OrderedNode.RunAsync(cluster, key: "", seeds: [], configure: options =>
             (options.SeedsFile, options.SeedsListAllNodes, options.Table, options.Profile) = (list, true, new(), Gossip.GossipProfile.Lan));
         return 0;
-#endif
 #if SILO
     case ["fill", var directory]:
         Console.WriteLine(string.Join('\n', await StoredSilo.WriteAsync(directory)));
@@ -47,16 +39,9 @@ switch (args)
     case ["large", var directory]:
         Console.WriteLine(string.Join('\n', await StoredSilo.WriteLargeAsync(directory)));
         return 0;
-    case ["show" or "grow", var directory]:
-        await using (var silo = await StoredSilo.StartAsync(directory))
-        {
-            await (args[0] == "grow" ? silo.GrowAsync() : Task.CompletedTask);
-            Console.WriteLine(string.Join('\n', await silo.DescribeAsync()));
-        }
-
+    case ["backup", var directory]:
+        Console.WriteLine(string.Join('\n', await StoredSilo.WriteBackupAsync(directory)));
         return 0;
-#endif
-#if VALUES
     case ["values", var directory]:
         Console.WriteLine(string.Join('\n', await StoredValues.WriteAsync(directory)));
         return 0;

@@ -84,7 +84,13 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         await using (var silo = await StartAsync(directory))
         {
             await using var held = await silo.Node.Locks.AcquireAsync("held");
-            await silo.FillAsync(held);
+            await silo.Node.Store.SetAsync("bound", "to the lock", new SetOptions { BoundTo = held });
+            await silo.FillAsync();
+            for (var i = 0; i < 47; i++)
+            {
+                await silo.Node.Store.SetAsync($"filler/{i:00}", Filler(61_000, i)); // more than 99 % of the room
+            }
+
             lines.AddRange(await silo.DescribeAsync());
             await silo.Node.Store.SetAsync(Expiring, "soon", new SetOptions { TimeToLive = TimeSpan.FromSeconds(2) });
             lines.AddRange(Pack(directory, "coordination")); // as a crash leaves it, while the lock is held
@@ -93,7 +99,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         return [.. lines, .. Pack(directory, "")]; // after an orderly stop, so that the next silo does not wait for this one
     }
 
-    /// <summary>As <see cref="WriteAsync"/>, for a large store whose log ends with writes that evict. Needs version 0.3 or later.</summary>
+    /// <summary>As <see cref="WriteAsync"/>, for a large store whose log ends with writes that evict.</summary>
     public static async Task<string[]> WriteLargeAsync(string directory)
     {
         string[] lines;
@@ -112,22 +118,37 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         return [.. lines, .. Pack(directory, "coordination"), .. Pack(directory, "")];
     }
 
+    /// <summary>Returns the lines of <see cref="DescribeAsync"/> for a new store, and one with its backup.</summary>
+    public static async Task<string[]> WriteBackupAsync(string directory)
+    {
+        await using var silo = await StartAsync(directory);
+        await silo.FillAsync();
+        using var backup = new MemoryStream();
+        await silo.Node.Store.ExportAsync(backup);
+        return [.. await silo.DescribeAsync(hasVersions: false), $"backup {Convert.ToBase64String(backup.ToArray())}"];
+    }
+
     /// <summary>Lists the reminders, the states of grains, the locks, and all entries but <see cref="Expiring"/>.</summary>
-    public async Task<string[]> DescribeAsync()
+    /// <param name="hasVersions">Whether the lines have versions and etags, which an import assigns anew.</param>
+    public async Task<string[]> DescribeAsync(bool hasVersions = true)
     {
         List<string> lines = [.. (await Reminders.ReadRows(0, 0)).Reminders
-            .Select(static row => Line($"reminder {row.GrainId} {row.ReminderName} {row.StartAt:O} {row.Period} {row.ETag}")).Order(StringComparer.Ordinal)];
+            .Select(row => Line($"reminder {row.GrainId} {row.ReminderName} {row.StartAt:O} {row.Period} {Version(row.ETag)}")).Order(StringComparer.Ordinal)];
         for (var i = 0; i < Grains; i++)
         {
             var state = new GrainState<List<string>>([]);
             await States.ReadStateAsync("cart", Grain(i), state);
-            lines.Add($"state {Grain(i)} {state.ETag} {string.Join(',', state.State!)}");
+            lines.Add($"state {Grain(i)} {Version(state.ETag)} {string.Join(',', state.State!)}");
         }
 
         lines.AddRange((await Node.Locks.ListAsync()).Select(static holder => Line($"lock {holder.Name} {holder.Token}")));
-        lines.AddRange((await Node.Store.ListAsync()).Where(static entry => entry.Key != Expiring).Select(static entry =>
-            Line($"entry {entry.Key} {entry.Version} {entry.Value.Kind} {Convert.ToHexStringLower(SHA256.HashData(entry.Value.Encoded.Span))[..8]}")));
+        lines.AddRange((await Node.Store.ListAsync()).Where(static entry => entry.Key != Expiring).Select(entry =>
+            Line($"entry {entry.Key} {Version(entry.Version)} {entry.Value.Kind} {HashOf(entry.Value)}")));
         return [.. lines];
+
+        object? Version(object? version) => hasVersions ? version : "-";
+
+        static string HashOf(MessagePayload value) => Convert.ToHexStringLower(SHA256.HashData(value.Encoded.Span))[..8];
     }
 
     /// <summary>Writes far more than version 0.2 has room for, in values that it would allow.</summary>
@@ -165,10 +186,9 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
             return $"file {$"{folder}/{file.Name}".TrimStart('/')} {Convert.ToHexStringLower(bytes.ToArray())}";
         })];
 
-    private async Task FillAsync(GossipLock held)
+    private async Task FillAsync()
     {
         await Node.Store.SetAsync("text", "Wert 鍵");
-        await Node.Store.SetAsync("bound", "to the lock", new SetOptions { BoundTo = held });
         await Node.Store.SetAsync("lasting", "for a month", new SetOptions { TimeToLive = TimeSpan.FromDays(30) });
         await Node.Store.IncrementAsync("counter", 7);
         for (var i = 0; i < Grains; i++)
@@ -176,11 +196,6 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
             var start = new DateTime(2100, 1, 1 + i, 0, 0, 0, DateTimeKind.Utc);
             await Reminders.UpsertRow(new ReminderEntry { GrainId = Grain(i), ReminderName = "daily", StartAt = start, Period = TimeSpan.FromDays(1) });
             await States.WriteStateAsync("cart", Grain(i), new GrainState<List<string>>(["book", $"pen{i}"]));
-        }
-
-        for (var i = 0; i < 47; i++)
-        {
-            await Node.Store.SetAsync($"filler/{i:00}", Filler(61_000, i)); // more than 99 % of the room
         }
     }
 }

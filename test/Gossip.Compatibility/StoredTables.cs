@@ -66,7 +66,7 @@ public static class StoredTables
         await InsertAsync(nodes[0], "before", [1]);
         var next = await scenario.StartAsync(4);
         await scenario.LoseAsync(nodes[2]);
-        await UntilAsync([nodes[0], nodes[1], next], status => status.HasSeat && status.Acceptors.Length == 3);
+        await UntilAsync([nodes[0], nodes[1], next], status => status.IsVoter && status.Acceptors.Length == 3);
         await InsertAsync(next, "after", [2]);
         await scenario.EndAsync(nodes[0], nodes[1], next);
     }

@@ -49,9 +49,6 @@ internal static class ValuesProgram
         {
             options.BindAddress = $"127.0.0.1:{settings.Ports[2]}";
             options.Table = new TableOptions { Founding = TableFounding.Single, DataDirectory = settings.DataDirectory, OperationTimeout = Patience };
-#if !PAST
-            options.StoreWholeValues = settings.StoresWholeValues;
-#endif
         })
         .Services.KeepGrainsBeside(typeof(ValuesProgram)));
 

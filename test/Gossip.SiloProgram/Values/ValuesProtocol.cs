@@ -1,7 +1,7 @@
 namespace Gossip.SiloProgram.Values;
 
 /// <summary>The arguments of a silo that stores drawn values. It follows its orders, prints a <see cref="ValueReading"/> for each read, and ends.</summary>
-internal sealed record ValuesProtocol(string DataDirectory, int[] Ports, int FirstSeed, int Seeds, ValueOrder[] Orders, bool StoresWholeValues)
+internal sealed record ValuesProtocol(string DataDirectory, int[] Ports, int FirstSeed, int Seeds, ValueOrder[] Orders)
 {
     public const string Application = "values";
 }

@@ -13,6 +13,9 @@ namespace Gossip.Tests.Compatibility;
 /// </summary>
 internal static class ReleasedSource
 {
+    /// <summary>The commit of the last release, 0.12. Only its programs and nodes must work with this version.</summary>
+    public const string Last = "b52b802c";
+
     private static readonly TimeSpan LockPause = TimeSpan.FromMilliseconds(200);
 
     private static string Builds => Environment.GetEnvironmentVariable("GOSSIP_RELEASE_BUILDS") ?? Path.Combine(

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Gossip.Compatibility;
-using Gossip.Coordination;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
@@ -9,21 +8,10 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>Nodes of a released version and of this one are one cluster: a running one can be upgraded node by node.</summary>
+/// <summary>Nodes of the last release and of this version are one cluster: a running one can be upgraded node by node.</summary>
 [Long]
 public sealed class MixedClusterTests
 {
-    private const string Released = "aaeff4e"; // version 0.1
-    private const string ReleasedWithStore = "09ecb2bd"; // version 0.2
-    private const string ReleasedWithShares = "787626ae"; // version 0.3
-    private const string ReleasedWithNames = "e6051433"; // version 0.4
-    private const string ReleasedWithForms = "b48185ed"; // version 0.5
-    private const string ReleasedWithLifelines = "5d15f8a9"; // version 0.6
-    private const string ReleasedWithDrains = "89310ef3"; // version 0.7
-    private const string ReleasedWithSingleForms = "22ef1546"; // version 0.8
-    private const string ReleasedWithoutBypass = "8eea0a82"; // version 0.9
-    private const string ReleasedWithCrowdedZones = "ea7afca1"; // version 0.10
-    private const string LastReleased = "0fecc956"; // version 0.11
     private const string ReleasedTag = "released";
     private const string OurTag = "ours";
     private const int Voters = 3;
@@ -37,10 +25,9 @@ public sealed class MixedClusterTests
     private sealed record Answer(string Text);
 
     [Fact]
-    [Full]
     public async Task Released_and_current_nodes_share_messages_topics_and_the_table()
     {
-        var assembly = await ReleasedSource.BuildAsync(Released);
+        var assembly = await ReleasedSource.BuildAsync(ReleasedSource.Last);
         foreach (var key in new[] { "", GossipKeys.Generate() })
         {
             await using var cluster = new LocalCluster();
@@ -54,30 +41,17 @@ public sealed class MixedClusterTests
             await MeetAsync([first, second], ours);
             await TalkAsync(first, ours, heard);
             await VoteAsync([first, second], ours);
-            var refusal = await Assert.ThrowsAsync<RequestRefusedException>(() => ours[0].RequestLeaveAsync(first.Id, Token));
-            Assert.Contains("Upgrade that node", refusal.Message, StringComparison.Ordinal);
-            Assert.Equal(0, await ours[0].AcknowledgeRecoveryAsync(Token));
             await LockAsync(first, ours);
             await using var client = await ReleasedNode.StartClientAsync(assembly, cluster.Name, key, LocalCluster.Address(ours[0]));
-            await ReachClientAsync(client, [first, second], ours);
+            await ReachClientAsync(client, ours);
             await SubscribeToManyAsync(assembly, cluster, key, first, ours[1]);
         }
     }
 
-    [Theory]
-    [FullData(ReleasedWithStore)]
-    [FullData(ReleasedWithShares)]
-    [FullData(ReleasedWithNames)]
-    [FullData(ReleasedWithForms)]
-    [FullData(ReleasedWithLifelines)]
-    [FullData(ReleasedWithDrains)]
-    [FullData(ReleasedWithSingleForms)]
-    [FullData(ReleasedWithoutBypass)]
-    [FullData(ReleasedWithCrowdedZones)]
-    [InlineData(LastReleased)]
-    public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one(string commit)
+    [Fact]
+    public async Task Released_nodes_share_locks_and_the_store_and_are_replaced_one_by_one()
     {
-        var (assembly, key) = (await ReleasedSource.BuildAsync(commit), GossipKeys.Generate());
+        var (assembly, key) = (await ReleasedSource.BuildAsync(ReleasedSource.Last), GossipKeys.Generate());
         await using var cluster = new LocalCluster();
         await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, key);
         await using var second = await ReleasedNode.StartAsync(assembly, cluster.Name, key, first.Address);
@@ -93,7 +67,7 @@ public sealed class MixedClusterTests
 
         var named = Assert.Single((await ours[0].Messages.SendAsync(Target.Node(first.Id), new Version(1, 2), cancellationToken: Token)).Targets);
         Assert.Equal(SendOutcome.NoHandler, named.Outcome);
-        Assert.Contains(commit is ReleasedWithStore or ReleasedWithShares ? "upgrade that node" : "System.Version", named.Error, StringComparison.Ordinal);
+        Assert.Contains("System.Version", named.Error, StringComparison.Ordinal);
 
         await ours[0].Store.SetAsync("during", new Note("both-forms"), cancellationToken: Token);
         Assert.Equal("both-forms", await second.DoAsync("note during"));
@@ -115,21 +89,10 @@ public sealed class MixedClusterTests
         Assert.Equal(["red", "green"], (await ours[1].Store.ListAsync("", Token)).Select(static entry => entry.ReadText()));
     }
 
-    [Theory]
-    [FullData(Released, false)]
-    [FullData(ReleasedWithStore, true)]
-    [FullData(ReleasedWithShares, true)]
-    [FullData(ReleasedWithNames, true)]
-    [FullData(ReleasedWithForms, true)]
-    [FullData(ReleasedWithLifelines, true)]
-    [FullData(ReleasedWithDrains, true)]
-    [FullData(ReleasedWithSingleForms, true)]
-    [FullData(ReleasedWithoutBypass, true)]
-    [FullData(ReleasedWithCrowdedZones, true)]
-    [InlineData(LastReleased, true)]
-    public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced(string commit, bool hasLanes)
+    [Fact]
+    public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced()
     {
-        var assembly = await ReleasedSource.BuildAsync(commit);
+        var assembly = await ReleasedSource.BuildAsync(ReleasedSource.Last);
         await using var cluster = new LocalCluster();
         await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
         var ours = await StartAsync(cluster, "", first.Address, []);
@@ -137,22 +100,13 @@ public sealed class MixedClusterTests
         await Awaiting.UntilAsync(() => ours.Clients.Count == 1);
 
         Assert.Equal("released: how?", (await ours.Messages.RequestAsync<Question, Answer>(client.Id, new Question("how?"), cancellationToken: Token)).Text);
-        Assert.Equal(hasLanes, ours.Messages.Service.ClientPeers.Contains(client.Id));
+        Assert.True(ours.Messages.Service.ClientPeers.Contains(client.Id));
     }
 
-    /// <summary>Version 0.4 is the control: it reads the MessagePack, whose times are in UTC.</summary>
-    [Theory]
-    [FullData(ReleasedWithNames, DateTimeKind.Utc)]
-    [FullData(ReleasedWithForms, DateTimeKind.Unspecified)]
-    [FullData(ReleasedWithLifelines, DateTimeKind.Unspecified)]
-    [FullData(ReleasedWithDrains, DateTimeKind.Unspecified)]
-    [FullData(ReleasedWithSingleForms, DateTimeKind.Unspecified)]
-    [FullData(ReleasedWithoutBypass, DateTimeKind.Unspecified)]
-    [FullData(ReleasedWithCrowdedZones, DateTimeKind.Unspecified)]
-    [InlineData(LastReleased, DateTimeKind.Unspecified)]
-    public async Task Request_and_reply_keep_the_form_of_Orleans_from_0_5_on(string commit, DateTimeKind expected)
+    [Fact]
+    public async Task Request_and_reply_keep_the_form_of_Orleans()
     {
-        var assembly = await ReleasedSource.BuildAsync(commit);
+        var assembly = await ReleasedSource.BuildAsync(ReleasedSource.Last);
         await using var cluster = new LocalCluster();
         await using var released = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
         var ours = await StartAsync(cluster, "", released.Address, []);
@@ -161,51 +115,14 @@ public sealed class MixedClusterTests
 
         var echo = await ours.Messages.RequestAsync<Visit, Visit>(released.Id, visit, cancellationToken: Token);
 
-        Assert.Equal(expected, echo.Time.Kind);
-    }
-
-    [Fact]
-    [Full]
-    public async Task Voters_evict_as_0_3_does_until_its_last_one_has_stopped()
-    {
-        await using var cluster = new LocalCluster();
-        await using var old = await ReleasedNode.StartAsync(await ReleasedSource.BuildAsync(ReleasedWithShares), cluster.Name, "");
-        GossipNode[] ours = [await StartAsync(cluster, "", old.Address, []), await StartAsync(cluster, "", old.Address, [])];
-        await ours[0].Store.SetAsync("cache/first", "own", new() { TimeToLive = TimeSpan.FromHours(1) }, Token);
-        await Awaiting.UntilAsync(async () => await ours[0].GetCoordinationStatusAsync(Token) is { Voters.Length: Voters, MissingVoters: 0 });
-        await Awaiting.UntilAsync(() => !ours.Any(static node => EvictionRule.IsKnownToVoters(node.View)));
-        Assert.Equal(4, await FillAsync());
-        Assert.Equal("none", await old.DoAsync("get cache/first"));
-
-        Assert.Equal("stopped", await old.DoAsync("stop"));
-        await Awaiting.UntilAsync(() => ours.All(static node => EvictionRule.IsKnownToVoters(node.View)));
-        Assert.Equal(4, (await ours[0].Store.ListAsync("cache/", Token)).Count);
-        Assert.Equal(6, await FillAsync());
-
-        async Task<int> FillAsync()
-        {
-            for (var i = 0; i < 6; i++)
-            {
-                await ours[0].Store.SetAsync($"cache/{i}", new byte[1_000_000], new() { TimeToLive = TimeSpan.FromHours(1) }, Token);
-            }
-
-            return (await ours[1].Store.ListAsync("cache/", Token)).Count;
-        }
+        Assert.Equal(DateTimeKind.Unspecified, echo.Time.Kind);
     }
 
     /// <summary>The first cluster is the control. They run side by side, because each mostly waits for its list.</summary>
-    [Theory]
-    [FullData(ReleasedWithNames)]
-    [FullData(ReleasedWithForms)]
-    [FullData(ReleasedWithLifelines)]
-    [FullData(ReleasedWithDrains)]
-    [FullData(ReleasedWithSingleForms)]
-    [FullData(ReleasedWithoutBypass)]
-    [FullData(ReleasedWithCrowdedZones)]
-    [InlineData(LastReleased)]
-    public async Task Released_and_current_listed_nodes_heal_together_with_their_store(string commit)
+    [Fact]
+    public async Task Released_and_current_listed_nodes_heal_together_with_their_store()
     {
-        var old = await ReleasedSource.BuildAsync(commit);
+        var old = await ReleasedSource.BuildAsync(ReleasedSource.Last);
         var today = ListedPods.Today;
 
         await Task.WhenAll(LoseTwoOfThreeAsync(old, old), LoseTwoOfThreeAsync(old, today), LoseTwoOfThreeAsync(today, old));
@@ -226,50 +143,10 @@ public sealed class MixedClusterTests
         }
     }
 
-    /// <summary>Version 0.10 leaves two votes in one zone. Its nodes and ours must not undo each other's choice.</summary>
-    [Fact]
-    [Full]
-    public async Task Vote_leaves_a_crowded_zone_at_most_once_beside_released_nodes()
-    {
-        var assembly = await ReleasedSource.BuildAsync(ReleasedWithCrowdedZones);
-        await using var cluster = new LocalCluster();
-        await using var first = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "a");
-        await using var second = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "a", first.Address);
-        var ours = await StartInZoneAsync("b");
-        await Awaiting.UntilAsync(async () => await ReadZonesAsync() == "a a b");
-        var crowded = (await ours.GetTableStatusAsync(Token)).Epoch;
-
-        await using var third = await ReleasedNode.StartInZoneAsync(assembly, cluster.Name, "c", first.Address);
-        await WriteForSomeSecondsAsync(first, "old");
-        Assert.InRange((await ours.GetTableStatusAsync(Token)).Epoch, crowded, crowded + 1);
-
-        await StartInZoneAsync("a");
-        Assert.Equal("stopped", await first.DoAsync("stop"));
-        await Awaiting.UntilAsync(async () => await ReadZonesAsync() == "a b c");
-        var spread = (await ours.GetTableStatusAsync(Token)).Epoch;
-        await WriteForSomeSecondsAsync(second, "new");
-        Assert.Equal(spread, (await ours.GetTableStatusAsync(Token)).Epoch);
-
-        Task<GossipNode> StartInZoneAsync(string zone) => cluster.AddAsync(Options(
-            cluster, "", first.Address, options => options.Table = new TableOptions { Founding = TableFounding.Never, Zone = zone }));
-
-        async Task<string> ReadZonesAsync() => string.Join(' ', (await ours.GetTableStatusAsync(Token)).Voters
-            .Where(static voter => voter.State == TableVoterState.Serving).Select(static voter => voter.Zone).Order(StringComparer.Ordinal));
-
-        static async Task WriteForSomeSecondsAsync(ReleasedNode writer, string prefix)
-        {
-            for (var row = 0; row < 5; row++)
-            {
-                Assert.Equal("True", await writer.DoAsync($"insert {prefix}-{row}"));
-                await Task.Delay(TimeSpan.FromSeconds(1), Token);
-            }
-        }
-    }
-
     [Fact]
     [Full]
     public async Task Released_node_follows_the_fallback_from_UDP() =>
-        await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await ReleasedSource.BuildAsync(Released));
+        await NetworkNamespace.RunAsync(typeof(MixedClusterTests), nameof(Behind_a_firewall), argument: await ReleasedSource.BuildAsync(ReleasedSource.Last));
 
     internal static async Task Behind_a_firewall()
     {
@@ -305,7 +182,7 @@ public sealed class MixedClusterTests
         }
     }
 
-    /// <summary>A client whose only member is a released one, which reads no changes of subscriptions.</summary>
+    /// <summary>A client whose only member is a released one.</summary>
     private static async Task SubscribeAsClientAsync(LocalCluster cluster, string key, ReleasedNode member)
     {
         ConcurrentQueue<string> heard = [];
@@ -331,7 +208,7 @@ public sealed class MixedClusterTests
         Assert.Contains("covered", heard);
     }
 
-    /// <summary>More subscriptions than a released node accepts. One such node is sent the wider patterns, and a later one fetches them.</summary>
+    /// <summary>More subscriptions than fit a page. One released node is sent them, and a later one fetches them.</summary>
     private static async Task SubscribeToManyAsync(string assembly, LocalCluster cluster, string key, ReleasedNode present, GossipNode subscriber)
     {
         ConcurrentQueue<string> heard = [];
@@ -345,17 +222,14 @@ public sealed class MixedClusterTests
         await Awaiting.UntilAsync(async () => await late.DoAsync("publish many.1500 late") == "True" && heard.Contains("late"));
     }
 
-    /// <summary>A released client is listed by each member that it uses, and gets a message once. Released members cannot list their clients.</summary>
-    private static async Task ReachClientAsync(ReleasedNode client, ReleasedNode[] released, GossipNode[] ours)
+    /// <summary>A released client is listed by each member that it uses, and gets a message once.</summary>
+    private static async Task ReachClientAsync(ReleasedNode client, GossipNode[] ours)
     {
         await Awaiting.UntilAsync(async () => await client.DoAsync($"ask {ours[1].Id} how?") == "ours:-how?");
         await Awaiting.UntilAsync(() => ours.All(node => node.Clients.Any(each => each.Id == client.Id)));
 
         var sent = await ours[1].Messages.SendAsync(Target.Clients, new Note("to-clients"), new SendOptions { Timeout = Awaiting.Silence }, Token);
-        Assert.Equal([client.Id], sent.Targets.Where(static target => target.Succeeded).Select(static target => target.Target.Id));
-        Assert.Equal(
-            released.Select(static node => node.Id).Order(),
-            sent.Targets.Where(static target => target.Outcome == SendOutcome.NoHandler).Select(static target => target.Target.Id));
+        Assert.True(sent.Targets is [{ Succeeded: true } only] && only.Target.Id == client.Id, sent.ToString());
         Assert.Equal("to-clients", await client.DoAsync("heard"));
     }
 
@@ -406,22 +280,18 @@ public sealed class MixedClusterTests
         Assert.Equal(["ours", "released"], (await ours[0].Table.ReadAllAsync(Token)).Rows.Select(row => row.Key));
     }
 
-    /// <summary>
-    /// Only nodes of this version vote on the lock store. Released ones see its row in the table, and nothing else. When they clear the table, the
-    /// voters restore the row.
-    /// </summary>
+    /// <summary>A released node that clears the table leaves the locks alone.</summary>
     private static async Task LockAsync(ReleasedNode released, GossipNode[] ours)
     {
         var first = await CoordinationNodes.LockAsync(ours[0]);
         var waiting = CoordinationNodes.LockAsync(ours[1]);
         await first.ReleaseAsync();
-        Assert.True((await waiting).Token > first.Token);
-        Assert.Subset(
-            ours.Select(static node => node.Id).ToHashSet(),
-            (await ours[0].GetCoordinationStatusAsync(Token))!.Acceptors.Select(static voter => voter.Node).ToHashSet());
-        Assert.Equal("gossip.coordination ours released", await released.DoAsync("keys"));
+        var second = await waiting;
+        Assert.True(second.Token > first.Token);
+
         Assert.Equal("cleared", await released.DoAsync("clear"));
-        await Awaiting.UntilAsync(async () => await released.DoAsync("keys") == "gossip.coordination");
+        Assert.Equal("", await released.DoAsync("keys"));
+        Assert.Equal("", await released.DoAsync($"lock {second.Name}"));
     }
 
     private static async Task<GossipNode> StartAsync(LocalCluster cluster, string key, string seed, ConcurrentQueue<string> heard)

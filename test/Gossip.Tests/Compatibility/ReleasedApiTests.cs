@@ -1,35 +1,34 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Gossip.Tests.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
 /// <summary>
-/// The build holds the code against <c>PublicAPI.Shipped.txt</c>. This holds those files against a release, so that deleting a line hides no break.
+/// The build holds the code against <c>PublicAPI.Shipped.txt</c>. This holds those files against the last release, so that deleting a line hides no break.
 /// </summary>
 [Long]
-public sealed class ReleasedApiTests
+public sealed partial class ReleasedApiTests
 {
-    [Theory]
-    [InlineData("e6051433")]
-    [InlineData("b48185ed")]
-    [InlineData("5d15f8a9")]
-    [InlineData("89310ef3")]
-    [InlineData("22ef1546")]
-    [InlineData("8eea0a82")]
-    [InlineData("ea7afca1")]
-    [InlineData("0fecc956")]
-    public async Task Every_public_member_of_a_release_is_still_shipped(string commit)
+    [Fact]
+    public async Task Public_member_of_the_last_release_is_shipped_or_has_an_upgrade_step()
     {
         var (exitCode, released, errors) = await TestProcess.RunAsync(
-            new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "grep", "-h", "", commit, "--", "src/*/PublicAPI.*.txt"]));
+            new ProcessStartInfo("git", ["-C", RepositoryFile.Folder, "grep", "-h", "", ReleasedSource.Last, "--", "src/*/PublicAPI.*.txt"]));
         Skipping.Unless(exitCode == 0, $"Clone the repository with its history. {errors}");
         var lines = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "src"), "PublicAPI.*.txt", SearchOption.AllDirectories)
             .SelectMany(File.ReadLines)
             .ToHashSet();
+        var steps = RepositoryFile.Read("CHANGELOG.md").Split("\n### Upgrading from ")[1].Split("\n## ")[0];
 
-        Assert.DoesNotContain(
-            released.Split('\n', StringSplitOptions.RemoveEmptyEntries),
-            member => !lines.Contains(member) || lines.Contains($"*REMOVED*{member}"));
+        var removed = released.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Where(member => !lines.Contains(member) || lines.Contains($"*REMOVED*{member}"));
+
+        Assert.All(removed, member => Assert.Contains(MemberName().Match(member).Groups[1].Value, steps, StringComparison.Ordinal));
     }
+
+    /// <summary>Finds the last part of the name in a line of an API file.</summary>
+    [GeneratedRegex(@"(\w+)(<[^(]*>)?(\.get|\.set|\.init|\(| ->| =|$)")]
+    private static partial Regex MemberName();
 }

@@ -17,9 +17,6 @@ internal sealed class ReleasedNode : IAsyncDisposable
     public static Task<ReleasedNode> StartClientAsync(string assembly, string cluster, string key, string seed) =>
         RunAsync([assembly, "client", cluster, key, seed]);
 
-    public static Task<ReleasedNode> StartInZoneAsync(string assembly, string cluster, string zone, params string[] seeds) =>
-        RunAsync([assembly, "zoned", cluster, zone, .. seeds]);
-
     public static Task<ReleasedNode> StartPodAsync(string assembly, string cluster, string list) => RunAsync([assembly, "pod", cluster, list]);
 
     private static async Task<ReleasedNode> RunAsync(string[] arguments)

@@ -103,10 +103,10 @@ public sealed class SeveralCardsTests
     [Theory(Explicit = true)]
     [InlineData("10.20.0", false)] // both have chosen the front, and the client reaches only that
     [InlineData("10.99.0", true)] // Orleans has chosen the seeds' network, and the node the front
-    public async Task Cluster_of_0_6_keeps_its_client_through_a_rolling_update(string frontNetwork, bool clientReachesSeeds)
+    public async Task Cluster_of_the_last_release_keeps_its_client_through_a_rolling_update(string frontNetwork, bool clientReachesSeeds)
     {
         await using var site = await CardSite.CreateAsync(frontNetwork);
-        var program = await ReleasedSource.BuildAsync("5d15f8a9", "Gossip.SiloProgram");
+        var program = await ReleasedSource.BuildAsync(ReleasedSource.Last, "Gossip.SiloProgram");
         var front = Front with { Network = frontNetwork };
         var silos = await site.AddServersAsync(3, front, Card.Seeds);
         var client = await site.AddServerAsync(clientReachesSeeds ? [front, Card.Seeds] : [front]);

@@ -11,7 +11,7 @@ using static Gossip.Compatibility.StoredValues;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Opens data directories that silos of versions 0.2 to 0.6 wrote (see test/Gossip.Compatibility).</summary>
+/// <summary>Opens data directories that silos of earlier versions wrote, and a backup (see test/Gossip.Compatibility).</summary>
 [Real]
 public sealed class ReleasedDirectoryTests : IDisposable
 {
@@ -79,6 +79,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("8eea0a82")]
     [InlineData("ea7afca1")]
     [InlineData("0fecc956")]
+    [InlineData("b52b802c")]
     public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole(string commit)
     {
         var cookie = Assert.Single(Unpack(commit)).Split(' ')[1];
@@ -101,6 +102,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("8eea0a82")]
     [InlineData("ea7afca1")]
     [InlineData("0fecc956")]
+    [InlineData("b52b802c")]
     public async Task Value_in_two_forms_opens_in_each_of_them(string commit)
     {
         Unpack(commit);
@@ -131,16 +133,29 @@ public sealed class ReleasedDirectoryTests : IDisposable
         Assert.Equal([7L, LongText], audit.Read<PlainAudit>().Details.Values); // MessagePack keeps no width of a number
     }
 
+    [Fact]
+    public async Task Backup_of_0_12_restores_all_that_its_store_had()
+    {
+        var lines = ReadLines("backup-b52b802c.txt");
+        using var backup = new MemoryStream(Convert.FromBase64String(lines[^1].Split(' ')[1]));
+        await using var silo = await StoredSilo.StartAsync(_directory);
+
+        await silo.Node.Store.ImportAsync(backup, Token);
+
+        Assert.Equal(["reminder", "state", "entry"], lines[..^1].Select(static line => line.Split(' ')[0]).Distinct());
+        Assert.Equal(lines[..^1], await silo.DescribeAsync(hasVersions: false));
+    }
+
     private sealed record PlainShelf(Dictionary<string, int> Counts);
 
     private sealed record PlainItem(string Name);
 
     private sealed record PlainAudit(Dictionary<string, object> Details);
 
-    private string[] Unpack(string commit) => StoredSilo.Unpack(
-        RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", $"silo-{commit}.txt")
-            .Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries),
-        _directory);
+    private static string[] ReadLines(string file) =>
+        RepositoryFile.Read("test", "Gossip.Tests", "Compatibility", "Released", file).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+
+    private string[] Unpack(string commit) => StoredSilo.Unpack(ReadLines($"silo-{commit}.txt"), _directory);
 
     private static bool OutlivesLease(string line) =>
         !line.StartsWith("lock ", StringComparison.Ordinal) && !line.StartsWith("entry bound ", StringComparison.Ordinal);
