@@ -10,7 +10,7 @@ builder.UseOrleans(silo => silo
     .UseGossipClustering()
     .AddGossipPlacement() // for the drain in the manifests' preStop hook
     .AddGossipGrainStorage("carts")
-    .UseGossipReminders(options => options.AcceptLoss = builder.Configuration.GetValue<bool>("Reminders:AcceptLoss")));
+    .UseGossipReminders());
 
 var app = builder.Build();
 app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });

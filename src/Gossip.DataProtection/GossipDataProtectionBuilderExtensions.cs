@@ -20,22 +20,21 @@ public static class GossipDataProtectionBuilderExtensions
     /// this call, such as Redis or a folder, its keys are imported, and new keys are written to both.
     /// </summary>
     /// <param name="builder">The result of <c>AddDataProtection()</c>.</param>
-    /// <param name="acceptLoss">
-    /// Whether the host may start without <c>Gossip:Table:DataDirectory</c>. The keys are then lost when all instances stop, which signs all users out
-    /// and makes all protected data unreadable. Default: false.
-    /// </param>
     /// <returns>The same builder.</returns>
-    /// <remarks>Every member and client of the cluster can read the keys, unless you also call <c>ProtectKeysWithCertificate</c> or the like.</remarks>
-    public static IDataProtectionBuilder PersistKeysToGossip(this IDataProtectionBuilder builder, bool acceptLoss = false)
+    /// <remarks>
+    /// The host needs <see cref="TableOptions.DataDirectory"/> or <see cref="TableOptions.AcceptLoss"/>. Every member and client of the cluster can read the
+    /// keys, unless you also call <c>ProtectKeysWithCertificate</c> or the like.
+    /// </remarks>
+    public static IDataProtectionBuilder PersistKeysToGossip(this IDataProtectionBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddOptions<GossipOptions>()
             .PostConfigure(static options => options.Table ??= new TableOptions())
             .Validate(
-                options => acceptLoss || options.Client || options.Table is { Votes: false } or { DataDirectory: not null },
+                static options => options.Client || options.Table is not { Votes: true, DataDirectory: null, AcceptLoss: false },
                 "The Data Protection keys would be lost when all instances stop. "
-                + "Set Gossip:Table:DataDirectory to a persistent folder, or accept the loss with PersistKeysToGossip(acceptLoss: true).");
+                + "Set Gossip:Table:DataDirectory to a persistent folder, or set Gossip:Table:AcceptLoss to true.");
         if (services.Any(static service => service.ServiceType == typeof(StoreRepository)))
         {
             return builder;

@@ -40,6 +40,11 @@ internal sealed record TestEnvironment(ClusterSettings Settings, bool ClientHasT
         Add(container, TestVariables.Mounts, [.. mounts.OfType<string>(), .. binds, .. host.Tmpfs?.Keys ?? []]);
         Add(container, TestVariables.Ports, host.PortBindings?.Keys.Select(static port => port.Split('/')[0]) ?? []);
 
+        if (nodes is { } first)
+        {
+            Add(container, TestVariables.FirstSilos, [first.ToString(CultureInfo.InvariantCulture)]);
+        }
+
         // A test that sets the number itself may add the missing silos meanwhile.
         if (nodes is { } count && container.Env.Contains(FormattableString.Invariant($"Gossip__Table__InitialNodes={Settings.Silos.Count}")))
         {

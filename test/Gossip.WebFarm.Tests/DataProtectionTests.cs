@@ -117,7 +117,7 @@ public sealed class DataProtectionTests
             () => cluster.AddWebAsync(static builder => builder.Services.AddDataProtection().PersistKeysToGossip()));
         Assert.Contains("Gossip:Table:DataDirectory", error.Message, StringComparison.Ordinal);
 
-        var app = await cluster.AddWebAsync(static builder => builder.Services.AddDataProtection().PersistKeysToGossip(acceptLoss: true));
+        var app = await cluster.AddWebAsync(static builder => builder.Services.AddDataProtection().PersistKeysToGossip().AcceptLoss());
         Assert.Equal("ann", Protector(app).Unprotect(Protector(app).Protect("ann")));
     }
 
@@ -128,7 +128,7 @@ public sealed class DataProtectionTests
     {
         await using var cluster = new LocalCluster { StopsAtOnce = true };
         var voter = await cluster.AddWebAsync(
-            static builder => Shop(builder.Services).DisableAutomaticKeyGeneration().PersistKeysToGossip(acceptLoss: true));
+            static builder => Shop(builder.Services).DisableAutomaticKeyGeneration().PersistKeysToGossip().AcceptLoss());
         voter.Get<IKeyManager>().CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(daysLeft));
         var survivor = await cluster.AddWebAsync(static builder => Shop(builder.Services).DisableAutomaticKeyGeneration().PersistKeysToGossip()
             .Services.Configure<GossipOptions>(static options => options.Table = new TableOptions { Votes = false }));
@@ -164,7 +164,7 @@ public sealed class DataProtectionTests
         await using var cluster = new LocalCluster { StopsAtOnce = true };
         var cookie = "";
         var app = await cluster.AddWebAsync(
-            static builder => Shop(builder.Services.AddHostedService<CreatesKeys>()).PersistKeysToGossip(acceptLoss: true),
+            static builder => Shop(builder.Services.AddHostedService<CreatesKeys>()).PersistKeysToGossip().AcceptLoss(),
             built => cookie = Protector(built).Protect("ann"));
         await app.StopAsync(Token);
         Assert.Equal("ann", Protector(app).Unprotect(cookie));
@@ -213,7 +213,7 @@ public sealed class DataProtectionTests
         var folder = new DirectoryInfo(cluster.DirectoryOf("keys"));
         await using var old = Shop(new ServiceCollection()).PersistKeysToFileSystem(folder).Services.BuildServiceProvider();
         var (oldKeys, cookie) = (old.GetRequiredService<IKeyManager>(), old.GetDataProtector("cookies").Protect("ann"));
-        var both = await cluster.AddWebAsync(builder => Shop(builder.Services).PersistKeysToFileSystem(folder).PersistKeysToGossip(acceptLoss: true));
+        var both = await cluster.AddWebAsync(builder => Shop(builder.Services).PersistKeysToFileSystem(folder).PersistKeysToGossip().AcceptLoss());
         Assert.Equal("ann", Protector(both).Unprotect(cookie));
         Assert.Equal("bob", old.GetDataProtector("cookies").Unprotect(Protector(both).Protect("bob")));
 

@@ -31,7 +31,10 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
     public NodeKeeper OwnNodes => ownNodes;
 
     /// <summary>The timeout of calls to other nodes.</summary>
-    public TimeSpan Timeout => parsed.GetValue(CommonOptions.Timeout) ?? invocation.Shell?.Timeout ?? CommonOptions.DefaultTimeout;
+    public TimeSpan Timeout => GivenTimeout ?? invocation.Shell?.Timeout ?? CommonOptions.DefaultTimeout;
+
+    /// <summary>The timeout on this command's own line, or null.</summary>
+    public TimeSpan? GivenTimeout => parsed.GetValue(CommonOptions.Timeout);
 
     /// <summary>Whether the verb runs until Ctrl+C, in which case Ctrl+C counts as success.</summary>
     public bool RunsUntilCancelled { get; private set; }

@@ -43,6 +43,8 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     public bool IsBesideOtherProvider => SiloSettings.NamesOtherProvider(ReadApplicationConfiguration())
         || (LocalSilo is not null && !SiloSettings.HasAddresses(settings.Read(parsed, Names)));
 
+    public bool OverridesSeeds => settings.OverridesSeeds(parsed);
+
     public LocalSilo? LocalSilo => _localSilo.Value;
 
     private NameSource Names => _names ??= SiloSettings.ListNameSources(ReadApplicationConfiguration())[0];
@@ -114,7 +116,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     public GossipOptions ReadApplicationOptions() => ReadOptions(options =>
     {
         // Remote seeds demand a BindAddress. But --seed is only for the tool, and a silo gets its address from Orleans. The client checks these seeds.
-        var needsNoAddress = settings.OverridesSeeds(parsed) || LocalSilo is not null;
+        var needsNoAddress = OverridesSeeds || LocalSilo is not null;
         if (needsNoAddress && options is { BindAddress: null, WebOnly: false, Client: false })
         {
             options.Seeds.Clear();

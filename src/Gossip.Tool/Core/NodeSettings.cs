@@ -157,6 +157,7 @@ internal sealed class NodeSettings
         {
             Votes = false,
             Founding = TableFounding.Never,
+            AcceptLoss = given.AcceptLoss,
             VersionFloor = given.VersionFloor,
             OperationTimeout = given.OperationTimeout,
             LeaseTime = given.LeaseTime,

@@ -37,7 +37,6 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(RecoverVerb.Copy))]
 [JsonSerializable(typeof(RecoverVerb.Recovered))]
 [JsonSerializable(typeof(InitVerb.Created))]
-[JsonSerializable(typeof(AcknowledgeVerb.Acknowledged))]
 [JsonSerializable(typeof(SiloCordoned))]
 [JsonSerializable(typeof(SiloDrained))]
 [JsonSerializable(typeof(SiloEntry))]

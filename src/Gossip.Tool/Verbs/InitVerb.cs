@@ -1,8 +1,9 @@
 using System.CommandLine;
+using System.Net;
 
 namespace Gossip.Tool;
 
-/// <summary>Creates the first table of members with <see cref="TableFounding.Never"/>. The tool's node creates it, with the members as its voters.</summary>
+/// <summary>Creates the first table of members with data directories. The tool's node creates it, with the members as its voters.</summary>
 internal static class InitVerb
 {
     private const int UsualNodes = 3;
@@ -12,11 +13,17 @@ internal static class InitVerb
     /// <summary>The shortest timeout of the tool's voter. It first listens for members that know a table, which a usual timeout does not allow for.</summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long the command waits for members that are still starting. A silo waits three minutes for its table.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
     public static Command Create()
     {
         var nodes = new Option<int?>("--nodes")
         {
-            Description = "How many members must be waiting for the table. Default: Table:InitialNodes, or else the number of seeds, but at least 3",
+            Description = "How many members must be waiting for the table. Default: Table:InitialNodes, or else the number of seeds. "
+                + "With host names among the seeds, at least 3",
             HelpName = "COUNT",
         };
         nodes.Validators.Add(static result =>
@@ -28,7 +35,7 @@ internal static class InitVerb
         });
         return new Verb(
             "init",
-            "Create the empty table and store of a new cluster whose members have Table:Founding = Never. Run it once, and never from a hook.",
+            "Create the empty table and store of a new cluster. It waits two minutes for the members, or --timeout. Run it once, and never from a hook.",
             call => RunAsync(call, call.Get(nodes)),
             "gossip table init",
             "gossip table init --nodes 1")
@@ -39,7 +46,7 @@ internal static class InitVerb
 
     private static async Task<int> RunAsync(Call call, int? nodes)
     {
-        var members = await DemandNewClusterAsync(call, nodes ?? CountConfiguredNodes(call));
+        var members = await WaitForNewClusterAsync(call, nodes ?? CountConfiguredNodes(call));
         try
         {
             var table = await CreateAsync(call, members);
@@ -56,13 +63,46 @@ internal static class InitVerb
     private static int CountConfiguredNodes(Call call)
     {
         var options = call.OwnNodes.ReadApplicationOptions();
-        return options.Table is { InitialNodes: > 0 } table ? table.InitialNodes : Math.Max(UsualNodes, options.Seeds.Count);
+        if (options.Table is { InitialNodes: > 0 } table)
+        {
+            return table.InitialNodes;
+        }
+
+        // A name can stand for any number of nodes. So can --seed, which is only the tool's way in.
+        var isListed = options is { Seeds.Count: > 0, SeedsFile: null } && !call.OwnNodes.OverridesSeeds && options.Seeds.All(IsIpAddress);
+        return isListed ? options.Seeds.Count : Math.Max(UsualNodes, options.Seeds.Count);
+    }
+
+    private static bool IsIpAddress(string seed) => IPEndPoint.TryParse(seed, out _);
+
+    /// <summary>Repeats the check while members may still be starting. Each attempt has a new client, which tries all seeds at once.</summary>
+    private static async Task<List<ClusterMember>> WaitForNewClusterAsync(Call call, int expected)
+    {
+        var limit = call.GivenTimeout ?? StartTimeout;
+        var start = TimeProvider.System.GetTimestamp();
+        for (var isFirst = true; ; isFirst = false)
+        {
+            try
+            {
+                await using var nodes = call.OwnNodes.CreateForShellCommand(ownTimeout: null);
+                return await DemandNewClusterAsync(call, await nodes.GetConnectedNodeAsync(call.Token), expected);
+            }
+            catch (Exception e) when (e is ToolException { ExitCode: ExitCode.Unavailable } or SeedUnresolvableException
+                && TimeProvider.System.GetElapsedTime(start) < limit)
+            {
+                if (isFirst)
+                {
+                    call.Output.Hint($"Waiting up to {limit.TotalSeconds:0} s for the members to start. {e.Message}");
+                }
+            }
+
+            await Task.Delay(Pause, TimeProvider.System, call.Token);
+        }
     }
 
     /// <summary>Asks each member, because one that is absent or does not answer may have the data. Returns the members.</summary>
-    private static async Task<List<ClusterMember>> DemandNewClusterAsync(Call call, int expected)
+    private static async Task<List<ClusterMember>> DemandNewClusterAsync(Call call, GossipNode client, int expected)
     {
-        var client = await call.OwnNodes.GetConnectedNodeAsync(call.Token);
         await SiloWait.UntilMembersAreKnownAsync(call, client);
         var members = client.View.Present.Where(static member => !member.IsLocal).ToList();
         var answers = await Task.WhenAll(members.Select(member => MemberAnswer.AskAsync(client, member, call.Timeout, call.Token)));
@@ -85,7 +125,7 @@ internal static class InitVerb
             throw Refuse(
                 ExitCode.Unavailable,
                 $"only {waiting} of {expected} members are waiting for a table, and a missing one may have the data. Start the others. "
-                + "They need Table:Founding = Never, and version 0.11 or later. For a smaller cluster, add --nodes COUNT.");
+                + "Members without a data directory, or on loopback, need no such command. For a smaller cluster, add --nodes COUNT.");
         }
 
         return members;

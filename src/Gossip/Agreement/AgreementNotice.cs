@@ -42,6 +42,10 @@ internal sealed partial record AgreementNotice
     [Field(4)]
     public bool IsObserver { get; init; }
 
+    /// <summary>Whether the node's votes are in memory, and its options do not allow lasting entries there. See <see cref="TableOptions.AcceptLoss"/>.</summary>
+    [Field(44)]
+    public bool RefusesLoss { get; init; }
+
     /// <summary>The failure domain of the node.</summary>
     [Field(5, MaxBytes = MaxZoneBytes, AllowsInvalidText = true)]
     public string Zone { get; init; } = "";

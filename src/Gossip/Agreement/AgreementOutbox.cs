@@ -118,7 +118,4 @@ internal enum AgreementEventKind
 
     /// <summary>This node has fetched the whole of a large state.</summary>
     Transferred,
-
-    /// <summary>The node switches to a successor that no operator has asked for, or that has not seen this node's copy.</summary>
-    MayLackWrites,
 }

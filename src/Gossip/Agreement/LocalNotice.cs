@@ -57,6 +57,7 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
         HasFailed = fields.HasFailed,
         IsDamaged = fields.IsDamaged,
         IsObserver = !context.Setup.OffersVote,
+        RefusesLoss = context.Setup.RefusesLoss,
         Loopback = context.Setup.Bootstrap.Loopback?.Id ?? Guid.Empty,
         Zone = context.Setup.Zone,
         BootstrapList = fields.BootstrapList,

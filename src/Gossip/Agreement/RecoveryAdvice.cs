@@ -9,8 +9,9 @@ namespace Gossip.Agreement;
 internal static class RecoveryAdvice
 {
     /// <summary>The advice for a majority that has shut down cleanly. Its data is intact, so a recovery comes last.</summary>
-    public const string ForStoppedVoters = "With Table.MinVoters, voters that stop keep their votes. Start them again, or see \"Down to one silo\" in "
-        + "docs/orleans/production.md. Run `gossip table recover` only if they are permanently lost: beside running voters, it would split the cluster.";
+    public static string ForStoppedVoters(bool hasMinVoters) =>
+        $"{(hasMinVoters ? "With Table.MinVoters, voters that stop keep their votes" : "These voters have kept their votes on their disks")}. "
+        + "Start them again. Run `gossip table recover` only if they are permanently lost: beside running voters, it would split the cluster.";
 
     /// <summary>Whether a majority of these voters serves, or can serve again without a recovery.</summary>
     public static bool MayHaveMajority(IReadOnlyCollection<VoterDiagnosis> voters) =>

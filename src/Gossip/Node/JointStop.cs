@@ -7,9 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Node;
 
 /// <summary>
-/// Keeps a majority for nodes that are stopped together, while <see cref="TableOptions.MinVoters"/> keeps the votes from moving to the slowest of them. Each
-/// node announces that it stops, and then that its work is done. A voter leaves when no other member is between the two. A voter whose exit
-/// would end the majority also waits for silos that drain.
+/// Keeps the voters of a cluster with data directories while its nodes stop together, so that the last writes are on two disks. Each node announces that it
+/// stops, and then that its work is done. A voter whose exit would end the majority waits while another member is between the two, or drains.
 /// </summary>
 internal sealed partial class JointStop
 {
@@ -24,14 +23,18 @@ internal sealed partial class JointStop
     private static readonly TimeSpan SpreadTime = TimeSpan.FromMilliseconds(500);
 
     private readonly INodeContext _node;
+    private readonly Func<bool> _isNeeded;
     private readonly Lock _gate = new();
     private Task? _announcement;
     private Instant _begunAt;
     private SharedInstant _hostDeadline = new(Instant.LongAgo);
 
-    public JointStop(INodeContext node)
+    /// <param name="node">The node.</param>
+    /// <param name="isNeeded">Gets whether the votes are on disks. A node without a directory learns that only from the members.</param>
+    public JointStop(INodeContext node, Func<bool> isNeeded)
     {
         _node = node;
+        _isNeeded = isNeeded;
         Drains = new RecentDrains(node.TimeProvider, AnnounceAsync);
     }
 
@@ -39,6 +42,9 @@ internal sealed partial class JointStop
 
     /// <summary>Ends the wait for a silo that drains, because that silo may never get a signal.</summary>
     public Func<bool> HasHostTimedOut { get; set; } = static () => false;
+
+    /// <summary>Whether this node has announced its stop.</summary>
+    public bool HasBegun => Volatile.Read(ref _announcement) is not null;
 
     public static bool IsDone(ClusterMember member) => StateOf(member) == Done;
 
@@ -53,20 +59,29 @@ internal sealed partial class JointStop
     {
         lock (_gate)
         {
-            if (_announcement is null)
+            if (_announcement is null && _isNeeded())
             {
                 _begunAt = _node.TimeProvider.GetInstant();
                 _announcement = AnnounceAsync(Key, Working);
             }
 
-            return _announcement;
+            return _announcement ?? Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Waits until the other members have announced their stops too, or have had time for that.</summary>
+    public async Task WaitForSignalsAsync(TimeSpan stopTimeout, CancellationToken cancellationToken)
+    {
+        var end = _begunAt + StopOrder.GetSignalTime(stopTimeout);
+        while (_node.TimeProvider.GetInstant() < end && _node.View.Present.Any(HasAnnouncedNoStop) && !cancellationToken.IsCancellationRequested)
+        {
+            await Task.Delay(StopOrder.Pause, _node.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Announces that this node needs no majority any more.</summary>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
-        await BeginAsync().ConfigureAwait(false);
         await AnnounceAsync(Key, Done).ConfigureAwait(false);
         if (_node.View.Present.Any(static member => !member.IsLocal && StateOf(member) is not null))
         {
@@ -74,7 +89,7 @@ internal sealed partial class JointStop
         }
     }
 
-    /// <summary>Waits for the other members that stop.</summary>
+    /// <summary>Waits for the other members that stop, unless a majority stays for them.</summary>
     /// <param name="registers">Gets the voters of each register on which this node votes.</param>
     /// <param name="nodeDeadline">Ends the wait, unless the node's host has time left.</param>
     /// <param name="cancellationToken">Ends the wait at once.</param>
@@ -84,9 +99,14 @@ internal sealed partial class JointStop
         while (HasTime() && !cancellationToken.IsCancellationRequested)
         {
             var view = _node.View;
-            if (!view.Present.Any(MayNeedMajority))
+            if (registers().All(voters => KeepsMajority(voters, view)))
             {
-                if (FindDrainingSilo(view) is not { } silo)
+                return;
+            }
+
+            if (!view.Present.Any(IsWorking))
+            {
+                if (HasHostTimedOut() || view.Present.FirstOrDefault(IsDrainingBeforeSignal) is not { } silo)
                 {
                     return;
                 }
@@ -101,18 +121,14 @@ internal sealed partial class JointStop
             await Task.Delay(StopOrder.Pause, _node.TimeProvider, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        ClusterMember? FindDrainingSilo(ClusterView view)
-        {
-            var mayWait = !HasHostTimedOut() && registers().Any(voters => !KeepsMajority(voters, view));
-            return mayWait ? view.Present.FirstOrDefault(IsDrainingBeforeSignal) : null;
-        }
-
         bool HasTime() => !nodeDeadline.IsCancellationRequested || _node.TimeProvider.GetInstant() < _hostDeadline.Value;
     }
 
     private static string? StateOf(ClusterMember member) => member.SystemMetadata.TryGet(Key, out string? state) ? state : null;
 
     private static bool HasAnnouncedNoStop(ClusterMember member) => !member.IsLocal && member.State != MemberState.Leaving && StateOf(member) is null;
+
+    private static bool IsWorking(ClusterMember member) => !member.IsLocal && StateOf(member) == Working;
 
     private static bool KeepsMajority(Configuration voters, ClusterView view) =>
         voters.Acceptors.Count(voter => view.Find(voter.Node) is { IsPresent: true } member && HasAnnouncedNoStop(member)) >= voters.Majority;
@@ -123,14 +139,6 @@ internal sealed partial class JointStop
     private static partial void LogWaitsForDrain(ILogger logger, NodeInstance member);
 
     private bool IsDrainingBeforeSignal(ClusterMember member) => HasAnnouncedNoStop(member) && Drains.Contains(member);
-
-    private bool MayNeedMajority(ClusterMember member) => StateOf(member) switch
-    {
-        _ when member.IsLocal => false,
-        Working => true,
-        Done => false,
-        _ => _node.TimeProvider.Since(_begunAt) < StopOrder.SignalTime,
-    };
 
     private async Task AnnounceAsync(string key, string value)
     {

@@ -54,6 +54,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
                 await Runtime.AnnounceLeavingAsync().ConfigureAwait(false);
             }
 
+            node.Messages.Service.RefusesAfterDrain = node.JointStop is { HasBegun: true };
             var handlers = Task.WhenAll(Runtime.Services.Select(service => service.DrainAsync(drain.Token)));
             await Task.WhenAll(
                 handlers,
@@ -64,13 +65,13 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
                 using var leavingTimeout = new CancellationTokenSource(Timeout * (1 - DrainShare), Time);
                 using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
                 await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
-                if (node.JointStop is null)
+                if (node.JointStop is { HasBegun: true } stop)
                 {
-                    await Runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
+                    await LeaveWithOthersAsync(stop, drain.Token, cancellationToken).ConfigureAwait(false);
                 }
                 else
                 {
-                    await LeaveWithOthersAsync(node.JointStop, drain.Token, cancellationToken).ConfigureAwait(false);
+                    await Runtime.LeaveAsync(leaving.Token).ConfigureAwait(false);
                 }
             }
         }
@@ -81,6 +82,10 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
         catch (GossipStateException)
         {
             // The node's protocol loop (the pump) failed and has already logged the reason.
+        }
+        finally
+        {
+            node.Messages.Service.Close();
         }
     }
 
@@ -122,7 +127,13 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
 
     private async Task HandOverInTurnAsync(CancellationToken deadline)
     {
-        if (!NodeSetup.StopsInOrder(node.Options) || await StopOrder.WaitForTurnAsync(node.Context, Timeout, deadline).ConfigureAwait(false))
+        var turn = NodeSetup.StopsInOrder(node.Options) ? StopOrder.WaitForTurnAsync(node.Context, Timeout, deadline) : Task.FromResult(true);
+        if (node.JointStop is { HasBegun: true } stop && FindOwnVotes().Any())
+        {
+            await stop.WaitForSignalsAsync(Timeout, deadline).ConfigureAwait(false);
+        }
+
+        if (await turn.ConfigureAwait(false))
         {
             await HandOverAsync(deadline).ConfigureAwait(false);
         }

@@ -94,6 +94,11 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         runtime.Add(presence is null ? [] : [presence]);
         var watch = settings.OffersVote && options.Zone.Length > 0 ? new SeedMajorityWatch(_context, table.Agreement) : null;
         runtime.Add(watch is null ? [] : [watch]);
+        if (table is { IsRestored: false, Agreement.Setup: { MayVoteOnDisk: true, Bootstrap.Mode.Quorum: BootstrapQuorum.None } })
+        {
+            runtime.Add(new MissingTableWarning(_context, table.Agreement));
+        }
+
         if (directory is not null)
         {
             runtime.Add(directory.FinishOpening(
@@ -103,7 +108,7 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
         return parts with
         {
             Table = table,
-            Coordination = new NodeCoordination(_context, opener, lockStore),
+            Coordination = new NodeCoordination(_context, opener, lockStore, options.AcceptLoss),
             TablePresence = presence,
             SeedMajorityWatch = watch,
         };
@@ -119,7 +124,7 @@ internal sealed class NodeStartup(GossipNode node, RegisterMetrics metrics)
 
         var list = new NodeListReader(_context, seeds, _options.Machine?.PortCheck ?? VacantAddressFinder.ConnectAsync);
         runtime.Add(list);
-        return NodeSetup.CreateBootstrapPlan(options, list);
+        return NodeSetup.CreateBootstrapPlan(_options, options, list);
     }
 
     /// <summary>Makes a node that may vote, or has a directory, yield if another process has its identity.</summary>

@@ -11,17 +11,19 @@ namespace Gossip.Node;
 /// </summary>
 internal static class StopOrder
 {
-    /// <summary>The time in which the others get a signal that was sent to all, and gossip it.</summary>
-    public static readonly TimeSpan SignalTime = TimeSpan.FromSeconds(1.5);
-
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    private static readonly TimeSpan SignalTime = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>Gets the time in which the others get a signal that was sent to all, and gossip it.</summary>
+    public static TimeSpan GetSignalTime(TimeSpan stopTimeout) => TimeSpan.Min(SignalTime, stopTimeout.DividedBy(4));
 
     /// <summary>
     /// Waits while a higher instance stops, unless a lower one stays. Returns false if that lasts until the deadline. This node then stays a voter.
     /// </summary>
     public static async Task<bool> WaitForTurnAsync(INodeContext node, TimeSpan stopTimeout, CancellationToken deadline)
     {
-        var listensUntil = node.TimeProvider.GetInstant() + TimeSpan.Min(SignalTime, stopTimeout.DividedBy(4));
+        var listensUntil = node.TimeProvider.GetInstant() + GetSignalTime(stopTimeout);
         if (Split(node.View.Local.Name) is not { } own)
         {
             return true;

@@ -51,17 +51,11 @@ public sealed partial record NodeActivity
     [Field(12)]
     public bool IsSlowFlushSingle { get; init; }
 
-    /// <summary>
-    /// Whether the node has a data directory, but not <see cref="TableFounding.Never"/>. It then takes an unmounted volume for a lost one. False before 0.10.
-    /// </summary>
+    /// <summary>Whether the node has a data directory and may create a table. It then takes an unmounted volume for a new cluster.</summary>
     [Field(13)]
     public bool TrustsEmptyDirectories { get; init; }
 
-    /// <summary>Whether the node warns that the store may lack writes after a recovery. <c>GossipNode.AcknowledgeRecoveryAsync</c> ends that.</summary>
-    [Field(14)]
-    public bool HasUnacknowledgedRecovery { get; init; }
-
-    /// <summary>Whether the node may vote, has no table, and has <see cref="TableFounding.Never"/>. False before 0.11.</summary>
+    /// <summary>Whether the node may vote, has no table, and waits for <c>gossip table init</c>.</summary>
     [Field(15)]
     public bool AwaitsTable { get; init; }
 

@@ -7,7 +7,7 @@ namespace Gossip.Registers;
 /// Saves this node's copy of a register to a file before its storage moves on to a successor. The copy can be newer than the one that the successor started
 /// from. A successor does not name its source, so every copy is saved.
 /// </summary>
-internal sealed class SupersededCopies(INodeContext node, RegisterRole role, DiskStorage storage, RecoveryMark? mark)
+internal sealed class SupersededCopies(INodeContext node, RegisterRole role, DiskStorage storage)
 {
     private readonly string _directory = storage.Path;
     private RegisterValue? _copy = storage.Recovered?.CreateCheckpoint().Copy;
@@ -16,7 +16,6 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dis
     /// <exception cref="TableStoreException">The file cannot be written.</exception>
     public async Task SaveBeforeAsync(CheckpointRecord next)
     {
-        mark?.WriteIfDue();
         if (_copy is { } copy && !next.HistoryId.IsNone && next.HistoryId.Incarnation != copy.HistoryId.Incarnation)
         {
             await SaveAsync(copy).ConfigureAwait(false);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Gossip;
 
 /// <summary>
@@ -144,11 +146,11 @@ public interface ITableClient
         CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Removes all rows, also those of Orleans' silos. The version rises by one, unless there were no rows. Rows that are written during the call are removed
-    /// by further commits.
+    /// Removes all rows of the application. Those of Orleans' silos stay. The version rises by one, unless there were no such rows. Rows that are written
+    /// during the call are removed by further commits.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait. The rows may still be removed.</param>
-    /// <returns>A task that completes when the table has no rows.</returns>
+    /// <returns>A task that completes when the table has no rows of the application.</returns>
     /// <exception cref="TableUnavailableException">The outcome was not known in time; see <see cref="TableUnavailableException.MayHaveHappened"/>.</exception>
     /// <exception cref="TableOperationUnknownException">The voters run an older version of this library.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
@@ -186,10 +188,10 @@ public enum TableCleanupScope
     /// <summary>Only terminal rows. An owner that may still come back keeps its row.</summary>
     Terminal = 0,
 
-    /// <summary>All rows with a last sign of life, terminal or not.</summary>
-    /// <remarks>
-    /// This is the rule of older versions of Orleans, which remove the row of any silo that is not active. It can remove the row of a silo that is still
-    /// starting. That silo then considers itself dead.
-    /// </remarks>
+    /// <summary>All rows with a last sign of life, terminal or not. The rows of Orleans' running silos stay, because a silo exits when its row disappears.</summary>
     All = 1,
+
+    /// <summary>Also the rows of running silos. For the Orleans provider, and not for applications.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    AllWithSilos = 2,
 }

@@ -93,28 +93,6 @@ internal sealed class SnapshotCache
     }
 
     /// <summary>
-    /// Drops the cached rows and their heartbeats after the table was cleared at the given version. A row that is later inserted under the same key must not
-    /// inherit a heartbeat.
-    /// </summary>
-    public void Clear(TableVersion version)
-    {
-        lock (_gate)
-        {
-            if (IsBefore(_snapshot.Version, version))
-            {
-                foreach (var row in _snapshot.Rows)
-                {
-                    _gossip.RemoveHeartbeat(row.HeartbeatName);
-                }
-
-                _snapshot = new TableSnapshot(version, []);
-                _state = null;
-                _position = Position.None;
-            }
-        }
-    }
-
-    /// <summary>
     /// Whether one version precedes another. Stamps (commit counters) break ties, because version numbers stop rising at <see cref="int.MaxValue"/>.
     /// </summary>
     private static bool IsBefore(TableVersion one, TableVersion other) =>

@@ -40,6 +40,11 @@ internal sealed class TableClient : ITableClient
 
     private int Floor => _floor == TableVersionFloor.Clock ? ClockFloor.At(_time.GetUtcNow()) : 0;
 
+    /// <inheritdoc cref="TableRoom.FindWarning"/>
+    public string? SizeWarning => TableRoom.FindWarning(Known);
+
+    private TableState? Known => _register.Known?.State as TableState;
+
     public async Task<bool> InsertRowAsync(string key, ReadOnlyMemory<byte> value, TableVersion version, bool isTerminal, CancellationToken cancellationToken)
     {
         TableChecks.ValidateKey(key);
@@ -50,7 +55,7 @@ internal sealed class TableClient : ITableClient
         }
 
         var change = new InsertRow(version, key, value, isTerminal, Floor);
-        return await WriteAsync(change, version, key, value.Length, cancellationToken).ConfigureAwait(false) is not null;
+        return await WriteAsync(change, version, key, value, cancellationToken).ConfigureAwait(false) is not null;
     }
 
     private async Task<TableResult> ChangeAsync(TableChange change, ReadOnlyMemory<byte> body, TimeSpan timeout, CancellationToken cancellationToken)
@@ -78,7 +83,7 @@ internal sealed class TableClient : ITableClient
 
         // On success, return the row that this caller wrote, not the latest row that this node knows. The latest row may be another caller's, and the next swap
         // would then overwrite a value that this caller never saw.
-        if (await WriteAsync(change, seen.Version, key, value.Length, cancellationToken).ConfigureAwait(false) is { } version)
+        if (await WriteAsync(change, seen.Version, key, value, cancellationToken).ConfigureAwait(false) is { } version)
         {
             var written = new StoredRow(value, version.Stamp, isTerminal);
             return new TableSwap(succeeded: true, _snapshots.GetSnapshot(version, key, written, _node.View));
@@ -103,7 +108,7 @@ internal sealed class TableClient : ITableClient
 
             var version = ((TableState)value.State).Version;
             var insert = new InsertRow(version, TableState.HiddenKey, row, IsTerminal: true, Floor);
-            if (await WriteAsync(insert, version, TableState.HiddenKey, row.Length, cancellationToken).ConfigureAwait(false) is not null)
+            if (await WriteAsync(insert, version, TableState.HiddenKey, row, cancellationToken).ConfigureAwait(false) is not null)
             {
                 return row;
             }
@@ -129,7 +134,7 @@ internal sealed class TableClient : ITableClient
             return await ReportConflictAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        return await WriteAsync(new UpdateRow(version, key, stamp, value, isTerminal), version, key, value.Length, cancellationToken)
+        return await WriteAsync(new UpdateRow(version, key, stamp, value, isTerminal), version, key, value, cancellationToken)
             .ConfigureAwait(false) is not null;
     }
 
@@ -173,9 +178,8 @@ internal sealed class TableClient : ITableClient
     public async Task DeleteAllAsync(CancellationToken cancellationToken)
     {
         var heartbeatSequence = _heartbeats.Sequence;
-        var result = await ClearAsync(cancellationToken).ConfigureAwait(false);
-        _snapshots.Clear(result.Version);
-        await _heartbeats.RemoveOrphansAsync(TableSnapshot.Empty, heartbeatSequence, cancellationToken).ConfigureAwait(false);
+        var rest = await ClearAsync(cancellationToken).ConfigureAwait(false);
+        await _heartbeats.RemoveOrphansAsync(rest, heartbeatSequence, cancellationToken).ConfigureAwait(false);
     }
 
     public async IAsyncEnumerable<int> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -242,11 +246,25 @@ internal sealed class TableClient : ITableClient
 
     /// <summary>Writes a row.</summary>
     /// <returns>The version that the write created, or null when another write came first.</returns>
-    private async Task<TableVersion?> WriteAsync(TableChange change, TableVersion expected, string key, int length, CancellationToken cancellationToken)
+    private async Task<TableVersion?> WriteAsync(
+        TableChange change, TableVersion expected, string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken)
     {
         ThrowIfStopped();
         var stopwatch = ValueStopwatch.StartNew(_time);
         var body = TableFormat.Encode(change);
+        if (!LibraryRows.Contains(key, value.Span) && !TableRoom.SurelyFits(Known, expected))
+        {
+            var table = Known is { } known && known.Version == expected
+                ? known
+                : (TableState)(await _register.ReadAsync(Timeout, cancellationToken).ConfigureAwait(false)).State;
+            if (table.Version != expected)
+            {
+                return null;
+            }
+
+            TableRoom.Demand(table, key, value);
+        }
+
         if (!await EnterWriteQueueAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))
         {
             return null;
@@ -277,7 +295,7 @@ internal sealed class TableClient : ITableClient
             TableOutcome.Done => result.Version,
             TableOutcome.Conflict => null,
             TableOutcome.Terminal => throw new TableRowTerminalException(key),
-            TableOutcome.Full => throw CreateTableFullException(key, length),
+            TableOutcome.Full => throw CreateTableFullException(key, value.Length),
             TableOutcome.VersionExhausted =>
                 throw new TableLimitException(
                     "The version of the table",
@@ -310,7 +328,7 @@ internal sealed class TableClient : ITableClient
     private TableLimitException CreateTableFullException(string key, int length)
     {
         var rowSize = System.Text.Encoding.UTF8.GetByteCount(key) + length + TableLimits.RowOverhead;
-        var knownTableSize = _register.Known is { State: TableState table } ? table.SizeInBytes : 0;
+        var knownTableSize = Known?.SizeInBytes ?? 0;
         return new TableLimitException(
             "The table's size in bytes",
             Math.Max(knownTableSize + rowSize, TableLimits.MaxBytes + 1),
@@ -345,11 +363,8 @@ internal sealed class TableClient : ITableClient
 
     private static StoredRow? FindHiddenRow(RegisterValue value) => ((TableState)value.State).Rows.GetValueOrDefault(TableState.HiddenKey);
 
-    /// <summary>
-    /// Removes all rows except the hidden one. Without that row, nodes would create a second register for the locks and the key-value store. The rows are
-    /// named one by one, because <see cref="ClearTable"/> would also remove a hidden row that was added after the read.
-    /// </summary>
-    private async Task<TableResult> ClearAsync(CancellationToken cancellationToken)
+    /// <summary>Removes all rows except the <see cref="LibraryRows"/>, and returns the table with those.</summary>
+    private async Task<TableSnapshot> ClearAsync(CancellationToken cancellationToken)
     {
         var stopwatch = ValueStopwatch.StartNew(_time);
         var hasRemoved = false;
@@ -357,16 +372,15 @@ internal sealed class TableClient : ITableClient
         {
             while (true)
             {
-                ThrowIfStopped();
-                var table = (TableState)(await _register.ReadAsync(GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false)).State;
-                var rows = table.Rows.Where(static row => row.Key != TableState.HiddenKey).Select(static row => (row.Key, row.Value.Stamp));
+                var table = await ReadAsync(GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false);
+                var rows = table.Rows.Where(static row => !LibraryRows.Contains(row.Key, row.Value.Span)).Select(static row => (row.Key, row.Stamp)).ToList();
+                if (rows.Count == 0)
+                {
+                    return table;
+                }
+
                 var result = await ChangeAsync(new RemoveRows([.. rows]), GetRemainingTime(stopwatch), cancellationToken).ConfigureAwait(false);
                 hasRemoved |= result.Outcome == TableOutcome.Done;
-                var ownCommits = result.Outcome == TableOutcome.Done ? 1 : 0;
-                if (result.Version.Stamp <= table.Version.Stamp + ownCommits)
-                {
-                    return result; // no other change came in between, so only the hidden row is left
-                }
             }
         }
         catch (TableUnavailableException e) when (hasRemoved && !e.MayHaveHappened)

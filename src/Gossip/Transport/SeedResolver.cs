@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Gossip.Primitives;
 
 namespace Gossip.Transport;
@@ -31,11 +32,18 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     /// </summary>
     public const int MaxEndpoints = 256;
 
+    /// <summary>The C library of Alpine returns at most this many addresses for a name, and reports no error.</summary>
+    public const int MaxAddressesOfMusl = 48;
+
     private readonly HostLookup _hostLookup = hostLookup ?? System.Net.Dns.GetHostAddressesAsync;
     private readonly ServiceLookup _serviceLookup = serviceLookup ?? ((_, _) => throw new LookupException("this node has no DNS client"));
 
     /// <summary>The lookup of the node's own DNS servers, or null if the system resolves host names.</summary>
     public HostLookup? OwnHostLookup { get; } = hostLookup;
+
+    /// <summary>The number of addresses from which the answer for a host name may have been cut short.</summary>
+    public int HostLimit { get; init; } =
+        hostLookup is null && RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal) ? MaxAddressesOfMusl : MaxEndpoints;
 
     /// <summary>
     /// Resolves an address to its distinct endpoints, in the order in which to try them. The IPv4 and IPv6 addresses of a name alternate.
@@ -44,7 +52,7 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     {
         if (address.IsService)
         {
-            return await ResolveServiceAsync(address, mustBeWhole: false, cancellationToken).ConfigureAwait(false);
+            return await ResolveServiceAsync(address, isNeeded: null, cancellationToken).ConfigureAwait(false);
         }
 
         if (!address.HasSocket)
@@ -77,15 +85,31 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     }
 
     /// <summary>Like <see cref="ResolveAsync"/>, but fails instead of leaving endpoints out.</summary>
-    public async ValueTask<IReadOnlyList<NodeEndpoint>> ResolveWholeAsync(GossipAddress address, CancellationToken cancellationToken)
+    /// <param name="address">The address.</param>
+    /// <param name="isNeeded">Selects the endpoints to return. Each target of an SRV record must have one.</param>
+    /// <param name="cancellationToken">Cancels the lookup.</param>
+    public async ValueTask<IReadOnlyList<NodeEndpoint>> ResolveWholeAsync(
+        GossipAddress address, Func<NodeEndpoint, bool> isNeeded, CancellationToken cancellationToken)
     {
         var endpoints = address.IsService
-            ? await ResolveServiceAsync(address, mustBeWhole: true, cancellationToken).ConfigureAwait(false)
+            ? await ResolveServiceAsync(address, isNeeded, cancellationToken).ConfigureAwait(false)
             : await ResolveAsync(address, cancellationToken).ConfigureAwait(false);
-        return endpoints.Count < MaxEndpoints ? endpoints : throw new LookupException($"'{address}' has {MaxEndpoints} addresses or more");
+        if (endpoints.Count >= MaxEndpoints)
+        {
+            throw new LookupException($"'{address}' has {MaxEndpoints} addresses or more");
+        }
+
+        if (!address.IsService && endpoints.Count >= HostLimit)
+        {
+            throw new LookupException(
+                $"this system's resolver returns at most {HostLimit} addresses, and '{address}' may have more. Set DnsServers, or use an srv+ seed");
+        }
+
+        return [.. endpoints.Where(isNeeded)];
     }
 
-    private async Task<IReadOnlyList<NodeEndpoint>> ResolveServiceAsync(GossipAddress address, bool mustBeWhole, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<NodeEndpoint>> ResolveServiceAsync(
+        GossipAddress address, Func<NodeEndpoint, bool>? isNeeded, CancellationToken cancellationToken)
     {
         try
         {
@@ -93,8 +117,8 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
             var found = await Task.WhenAll(targets.Take(MaxEndpoints).Select(target => ResolveTargetAsync(address.Web, target, cancellationToken)))
                 .ConfigureAwait(false);
             NodeEndpoint[] endpoints = [.. found.SelectMany(static target => target.Endpoints).Distinct().Take(MaxEndpoints)];
-            var isWhole = found.Length == targets.Count && Array.TrueForAll(found, static target => target.Problem is null);
-            return endpoints.Length > 0 && (isWhole || !mustBeWhole) ? endpoints
+            var isEnough = isNeeded is null || (found.Length == targets.Count && Array.TrueForAll(found, target => target.Endpoints.Any(isNeeded)));
+            return endpoints.Length > 0 && isEnough ? endpoints
                 : throw CreateUnknownServiceException(
                     address, found.Select(static target => target.Problem).FirstOrDefault(static problem => problem is not null));
         }

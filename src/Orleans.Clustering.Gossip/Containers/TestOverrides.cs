@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip;
 using Gossip.Containers;
 using Microsoft.Extensions.Configuration;
@@ -30,6 +31,12 @@ internal sealed class TestOverrides(IConfiguration? configuration = null) : IVal
         foreach (var option in TestVariables.Read(TestVariables.Undo))
         {
             Undo(option, options);
+        }
+
+        options.Table?.AcceptLoss = true; // a test's containers may have no volumes
+        if (options.Table is { Founding: TableFounding.Default, DataDirectory: not null } table)
+        {
+            CreateTableWithoutTool(table);
         }
 
         return ValidateOptionsResult.Success;
@@ -65,6 +72,20 @@ internal sealed class TestOverrides(IConfiguration? configuration = null) : IVal
                 break;
             default:
                 break;
+        }
+    }
+
+    /// <summary>No test runs <c>gossip table init</c>. A silo that is added later knows no number, and waits for the table of the first ones.</summary>
+    private static void CreateTableWithoutTool(TableOptions table)
+    {
+        if (table.InitialNodes == 0 && TestVariables.Read(TestVariables.FirstSilos) is [var count])
+        {
+            table.InitialNodes = int.Parse(count, CultureInfo.InvariantCulture);
+        }
+
+        if (table.InitialNodes > 0)
+        {
+            table.Founding = TableFounding.Seeds;
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed class TestSiloCheck(IOptions<GossipClusteringOptions> options, I
         var option = table.Founding == TableFounding.Expect ? nameof(table.Expect) : nameof(table.InitialNodes);
         var needed = table.Founding switch
         {
-            TableFounding.Seeds => table.InitialNodes,
+            TableFounding.Default or TableFounding.Seeds => table.InitialNodes,
             TableFounding.Expect => table.Expect,
             _ => 0,
         };

@@ -20,6 +20,9 @@ internal static class TestVariables
     /// <summary>The number of containers that can create the first table. Only the first silos get it.</summary>
     public const string Nodes = "GOSSIP_TEST_NODES";
 
+    /// <summary>As <see cref="Nodes"/>, but also if the test or the program sets <c>InitialNodes</c>, or another provider has the membership.</summary>
+    public const string FirstSilos = "GOSSIP_TEST_FIRST_SILOS";
+
     public const string DataDirectory = "Gossip__Table__DataDirectory";
 
     /// <summary>Gets the values of one of these variables. There are none outside a test's container.</summary>

@@ -47,14 +47,6 @@ internal sealed class GossipGrainStorageProviderBuilder : IProviderBuilder<ISilo
 internal sealed class GossipRemindersProviderBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) => builder.UseGossipReminders();
-
-    public static void Bind(GossipReminderOptions options, IConfigurationSection section, IConfiguration _, IServiceProvider services) =>
-        GossipConfiguration.Bind(options.GetType(), section, services.GetService<ILoggerFactory>, reader =>
-        {
-            reader.MarkKnown(ProviderSection.ProviderType);
-            reader.MarkKnown(GossipProviderBuilder.ServiceKey); // Aspire sets it; ignored, because reminders use the node of Orleans:Clustering
-            reader.Flag(nameof(options.AcceptLoss), value => options.AcceptLoss = value);
-        });
 }
 
 /// <summary>Lets a client start with its silos' settings. Orleans demands a provider for each section, although a client has no storage or reminders.</summary>

@@ -20,19 +20,16 @@ public static class GossipStoreSiloBuilderExtensions
     /// for 250 000 reminders.
     /// </summary>
     /// <param name="builder">The silo builder.</param>
-    /// <param name="configure">Sets options. Default: none.</param>
     /// <returns>The silo builder.</returns>
-    public static ISiloBuilder UseGossipReminders(this ISiloBuilder builder, Action<GossipReminderOptions>? configure = null)
+    public static ISiloBuilder UseGossipReminders(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.AddReminders().Services;
         AddStore(services);
         ReminderChoice.Register(services);
         services.AddSingleton<IReminderTable, GossipReminderTable>(); // the last registration wins, as with Orleans' own providers
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ReminderOptionsValidator>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, DirectoryDemand.OfReminders>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ReplacedRemindersWarning>());
-        ProviderSection.Reminders.Use<GossipReminderOptions>(services, builder.Configuration, Options.DefaultName, GossipRemindersProviderBuilder.Bind);
-        services.Configure(configure ?? (static _ => { }));
         return builder;
     }
 
@@ -50,7 +47,7 @@ public static class GossipStoreSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         AddStore(builder.Services);
-        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, GrainStorageDurabilityCheck>());
+        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, DirectoryDemand.OfGrainStorage>());
         builder.Services.AddGrainStorage(name, static (services, storage) => ActivatorUtilities.CreateInstance<GossipGrainStorage>(services, storage));
         ProviderSection.GrainStorage(name).Use<GossipGrainStorageOptions>(
             builder.Services, builder.Configuration, name, GossipGrainStorageProviderBuilder.Bind);

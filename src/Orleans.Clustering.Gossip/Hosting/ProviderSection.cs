@@ -18,8 +18,6 @@ internal sealed record ProviderSection(string Path)
 
     public static ProviderSection Clustering { get; } = new("Orleans:Clustering");
 
-    public static ProviderSection Reminders { get; } = new("Orleans:Reminders");
-
     public static ProviderSection GrainStorage(string name) => new($"Orleans:GrainStorage:{name}");
 
     /// <summary>Gets the section. Returns null if it is missing, or belongs to another provider.</summary>

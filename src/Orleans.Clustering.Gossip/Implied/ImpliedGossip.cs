@@ -51,7 +51,7 @@ internal static class ImpliedGossip
 
         var options = services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value;
         var hasOwnSeeds = !options.SeedProviders.OfType<SiloSeeds>().Any();
-        return options.Table is { } table && (hasOwnSeeds || table.Founding != TableFounding.Seeds);
+        return options.Table is { } table && (hasOwnSeeds || table.Founding is not (TableFounding.Default or TableFounding.Seeds));
     }
 
     /// <summary>

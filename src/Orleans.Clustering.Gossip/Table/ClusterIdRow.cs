@@ -41,7 +41,8 @@ internal static partial class ClusterIdRow
             if (stale.Count > 0)
             {
                 await node.Table.CleanupDefunctAsync(
-                    DateTimeOffset.MaxValue, row => stale.Contains(row.Key) ? DateTimeOffset.MinValue : null, TableCleanupScope.All, cancellationToken)
+                    DateTimeOffset.MaxValue, row => stale.Contains(row.Key) ? DateTimeOffset.MinValue : null,
+                    TableCleanupScope.AllWithSilos, cancellationToken)
                     .ConfigureAwait(false);
             }
             else if ((await node.Table.SwapRowAsync(Key, Write(clusterId), table, isTerminal: true, cancellationToken).ConfigureAwait(false)).Succeeded)

@@ -163,7 +163,8 @@ internal partial class GossipMembershipTable(
 
         await silo.StartAsync(cancellationToken).ConfigureAwait(false);
         while (await Table.CleanupDefunctAsync(
-            DateTimeOffset.MaxValue, static row => SiloRow.IsSilo(row) ? DateTimeOffset.MinValue : null, TableCleanupScope.All, cancellationToken)
+            DateTimeOffset.MaxValue, static row => SiloRow.IsSilo(row) ? DateTimeOffset.MinValue : null,
+            TableCleanupScope.AllWithSilos, cancellationToken)
             .ConfigureAwait(false))
         {
             // Repeat, because rows that changed during the removal are kept. The application's rows stay.

@@ -29,7 +29,7 @@ internal sealed partial class UnrecordedStops(GossipNode node, string? dataDirec
         var bytes = StopNote.Of(entry).Write();
         try
         {
-            await Task.Run(() => File.WriteAllBytes(file, bytes)).WaitAsync(WriteTimeout, TimeProvider.System).ConfigureAwait(false);
+            await Task.Run(() => WritePrivately(file, bytes)).WaitAsync(WriteTimeout, TimeProvider.System).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TimeoutException)
         {
@@ -118,6 +118,18 @@ internal sealed partial class UnrecordedStops(GossipNode node, string? dataDirec
         {
             LogUnusable(file, e.Message);
         }
+    }
+
+    private static void WritePrivately(string file, byte[] bytes)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        using var stream = new FileStream(file, options);
+        stream.Write(bytes);
     }
 
     [LoggerMessage(EventId = 109, Level = LogLevel.Information,

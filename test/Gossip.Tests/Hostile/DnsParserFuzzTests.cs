@@ -43,7 +43,6 @@ public sealed class DnsParserFuzzTests
                 Assert.InRange(response.Question.Name.Length, 0, DnsName.MaxSize);
                 Assert.All(response.Answers, record => Assert.True(record.Address is not null ^ record.Target is not null));
                 _ = DnsAnswer.FromResponse(response);
-                Assert.True(DnsCache.TtlOf(response) <= DnsCache.MaxTtl);
             }
         });
     }

@@ -48,7 +48,12 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("scripts publisher-before-seed", "no-handover", "publications")]
     [InlineData("scripts 1 4 client-between-two-clusters", "no-handover", "publications")]
     [InlineData("scripts min-voters-any-two-resume", "ignored-min-voters", "min-voters")]
-    [InlineData("scripts never-all-disks-lost", "ignored-never", "never")]
+    [InlineData("scripts one-to-three", "trusted-directories", "never")]
+    [InlineData("scripts two-disks-lost", "automatic-recovery", "never")]
+    [InlineData("scripts one-of-two-disks-lost", "one-voter", "two-disks")]
+    [InlineData("scripts stop-together", "hasty-stop", "recovery")]
+    [InlineData("scripts crowded-machine", "zones-hide-machines", "zones")]
+    [InlineData("scripts entries-without-directories", "accepted-loss", "lasting")]
     [InlineData("outages 380052588 1", "short-lease", "locks-stay")]
     [Long(IsPatient = true)]
     public async Task Excuse_hides_no_injected_bug(string scenario, string bug, string rule) =>
@@ -124,7 +129,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     [Slow]
-    public Task Unmounted_volumes_lose_no_write_with_Founding_Never() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)} never");
+    public Task Unmounted_volumes_lose_no_write() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)}");
 
     [Fact]
     [Long(IsPatient = true)]

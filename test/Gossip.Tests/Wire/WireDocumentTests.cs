@@ -82,7 +82,6 @@ public class WireDocumentTests
             AwaitsTable = true,
             KnowsTable = true,
             TrustsEmptyDirectories = true,
-            HasUnacknowledgedRecovery = true,
             IsSlowFlushSingle = true,
             SlowFlush = TimeSpan.FromSeconds(1),
             MessagesSent = 1,

@@ -7,22 +7,13 @@ internal static class BriefVoters
 
     public static Layout Four { get; } = new(4, Seeds: 3, Directories.All);
 
-    /// <summary>The table grows to three voters while the only voter still opens its copy of the lock store.</summary>
+    /// <summary>The table grows to three voters while one of the two still opens its copy of the lock store.</summary>
     public static async Task GrowAsync(Deployment cluster)
     {
-        var voter = cluster.Instances.Single(VotesOnTable);
-        var standby = cluster.Instances.Single(one => one != voter);
-        await RestartSlowlyAsync(cluster, voter, seconds: 25);
+        await RestartSlowlyAsync(cluster, cluster[0], seconds: 25);
+
         var third = cluster.Add();
         await CrashOnceSeatedAsync(cluster, third);
-
-        await voter.Node.Store.SetAsync("color", "blue");
-        await cluster.World.PassAsync(1);
-        if (standby.Node.CoordinationOrNull!.Host!.Agreement.Engine.Acceptor.Value?.State is not Coordination.CoordinationState copy
-            || copy.Find("color") is null)
-        {
-            throw new ViolationException("writes-stay", $"{standby} neither votes on the lock store nor keeps a copy of it");
-        }
 
         await ReturnAsync(cluster, third);
     }

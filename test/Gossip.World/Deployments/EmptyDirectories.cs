@@ -2,22 +2,21 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.World;
 
-/// <summary>What operators see and do with and without <see cref="TableFounding.Never"/>.</summary>
+/// <summary>What operators see and do when data directories are empty.</summary>
 internal static class EmptyDirectories
 {
-    private const string Warning = "may lack writes";
+    private const int TableMissingEvent = 123;
 
-    public static async Task LoseAllWithNeverAsync(NodeWorld world)
+    public static async Task LoseAllAsync(NodeWorld world)
     {
-        var cluster = await Mounts.StartAsync(world, TableFounding.Never);
-        cluster.Registers.IsProtected = true;
+        var cluster = await Mounts.StartAsync(world);
         await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
         await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 
-    public static async Task LiveWithNeverAsync(NodeWorld world)
+    public static async Task LiveAsync(NodeWorld world)
     {
-        var cluster = await Mounts.StartAsync(world, TableFounding.Never);
+        var cluster = await Mounts.StartAsync(world);
         Func<Task>[] steps =
         [
             () => cluster.ScaleAsync(5),
@@ -41,16 +40,15 @@ internal static class EmptyDirectories
         Demand(!cluster.Registers.HasSuccessor && world.Excuses.Count == 0, "the cluster has lost a register");
     }
 
-    public static async Task RecoverWithNeverAsync(Deployment cluster)
+    public static async Task RecoverAsync(Deployment cluster)
     {
-        cluster.Founding = TableFounding.Never;
-        await cluster.RollAsync(surges: false);
         await LoseTwoDisksAsync(cluster);
         foreach (var waiting in cluster.Wanted)
         {
             await DemandHealthAsync(waiting, HealthStatus.Unhealthy, "volumes are mounted", waiting.Disk!.Folder, "`gossip table recover`");
         }
 
+        cluster.Registers.OnOperator();
         var tool = cluster.StartUnlisted(disk: null, votes: true);
         cluster.Registers.Add(tool);
         await cluster.World.PassAsync(1);
@@ -61,21 +59,41 @@ internal static class EmptyDirectories
         await Task.WhenAll(cluster.Wanted.Select(static member => DemandHealthAsync(member, HealthStatus.Healthy)));
     }
 
-    public static async Task AcknowledgeAsync(Deployment cluster)
+    /// <summary>Two new nodes, which are most of the seeds, start while the only old one is down.</summary>
+    public static async Task GrowWhileDownAsync(Deployment cluster)
+    {
+        await cluster.StopAsync(cluster[0]);
+        cluster.FurtherSeeds.AddRange(2, 3);
+        Instance[] added = [cluster.Add(), cluster.Add()];
+        await cluster.World.PassAsync(9);
+        foreach (var waiting in added)
+        {
+            await DemandHealthAsync(waiting, HealthStatus.Unhealthy, "volumes are mounted", "`gossip table init`", "Founding = Seeds");
+            Demand(waiting.Process.Logged.Contains(TableMissingEvent), $"{waiting} waits in silence");
+        }
+
+        await cluster.World.PassAsync(60);
+        await cluster.StartAsync(cluster[0]);
+    }
+
+    /// <summary>Two of the three seeds have no directory. They must not create a table that the third would then take for the cluster's.</summary>
+    public static async Task WaitBesideWorkersAsync(Deployment cluster)
+    {
+        await Task.WhenAll(cluster.Wanted.Select(cluster.StopAsync));
+        cluster[0].Disk = cluster.World.CreateDisk();
+        await Task.WhenAll(cluster.Wanted.Select(cluster.StartAsync));
+        await cluster.World.PassAsync(30);
+        await Task.WhenAll(cluster.Wanted.Select(static waiting => DemandHealthAsync(waiting, HealthStatus.Unhealthy, "`gossip table init`")));
+        await new Operator(cluster).RepairAsync();
+    }
+
+    /// <summary>A stated setting lets the nodes create the first table. It does not let them recover it.</summary>
+    public static async Task LoseTwoWithSeedsAsync(Deployment cluster)
     {
         await LoseTwoDisksAsync(cluster);
-        await Recovery.DemandWorkingAsync(cluster);
-        await RestartAllAsync(cluster);
-        var tool = cluster.StartClient();
-        await cluster.World.PassAsync(15);
-        await Task.WhenAll(cluster.Wanted.Select(static member => DemandHealthAsync(member, HealthStatus.Degraded, Warning)));
-
-        Demand(await tool.Node.AcknowledgeRecoveryAsync() == 3, "not all members had the warning");
-
-        await Task.WhenAll(cluster.Wanted.Select(static member => DemandHealthAsync(member, HealthStatus.Healthy)));
-        await RestartAllAsync(cluster);
-        await cluster.World.PassAsync(15);
-        Demand(await tool.Node.AcknowledgeRecoveryAsync() == 0, "a restart has brought the warning back");
+        await cluster.World.PassAsync(90);
+        await Task.WhenAll(cluster.Wanted.Select(static waiting => DemandHealthAsync(waiting, HealthStatus.Unhealthy, "`gossip table recover`")));
+        await new Operator(cluster).RepairAsync();
     }
 
     public static async Task RecoverWithoutDirectoriesAsync(Deployment cluster)
@@ -86,7 +104,7 @@ internal static class EmptyDirectories
 
     public static async Task BootIntactDiskLastAsync(NodeWorld world)
     {
-        var cluster = await Deployment.StartAsync(world, Copies.Three);
+        var cluster = await Deployment.StartAsync(world, Copies.Three with { Founding = TableFounding.Seeds });
         await cluster[2].Node.Store.IncrementAsync("kept");
         await world.PassAsync(1);
         await cluster.CrashAsync(cluster[2]);
@@ -103,6 +121,7 @@ internal static class EmptyDirectories
         await cluster.StartAsync(cluster[2]);
         await world.PassAsync(3);
         await LoseTwoDisksAsync(cluster);
+        await new Operator(cluster).RepairAsync();
         Demand(await cluster[0].Node.Store.GetAsync("kept") is not null, "the advice has not kept the data");
     }
 

@@ -1,26 +1,17 @@
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.World;
 
-/// <summary>Voters return without their data, and the table begins anew. Only a fourth node, which has no copy, knows the voters of the lock store.</summary>
+/// <summary>Voters return without their data. Only a fourth node, which has no copy, knows the voters of the lock store.</summary>
 /// <remarks>The users rest, because a write on an empty node would create an unrelated lock store.</remarks>
 internal static class EmptyVoters
 {
-    public static Layout Four => new(4, Seeds: 3, Directories.All);
+    public static Layout Four => new(4, Seeds: 3, Directories.All) { Founding = TableFounding.Seeds };
 
-    /// <remarks>To tell the empty nodes the voters is no mend. Their empty successor would displace disks that are only late, or not mounted.</remarks>
+    /// <summary>The disks may be only late, or not mounted. So only an operator begins anew.</summary>
     public static async Task LoseAllCopiesAsync(Deployment cluster, int returning)
     {
         await ReplaceVotersAsync(cluster, returning);
-        await cluster.World.PassAsync(150);
-
-        var health = await cluster[3].Process.CheckHealthAsync();
-        if (health.Status == HealthStatus.Healthy || !health.Description!.Contains(Operator.StartAnew, StringComparison.Ordinal))
-        {
-            throw new ViolationException("advice", $"{cluster[3]} is {health.Status}: {health.Description}");
-        }
-
-        await new Operator(cluster).RepairAsync();
+        await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 
     /// <summary>Without directories no copy can return, so a worker's calls work again by themselves.</summary>
@@ -45,6 +36,7 @@ internal static class EmptyVoters
         await cluster.StartAsync(cluster[2]);
         await cluster.World.PassAsync(30);
 
+        await new Operator(cluster).RepairAsync();
         if (await cluster[3].Node.Store.IncrementAsync("kept") != 2)
         {
             throw new ViolationException("writes-stay", "the store is empty, although a voter has kept its disk");

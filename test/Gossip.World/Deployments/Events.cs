@@ -76,7 +76,6 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
         if (instance is { Process.Ended.IsCompleted: true, Disk: { } volume })
         {
             world.Note($"the volume of {instance} is not mounted");
-            var unmountedAt = world.Time.Now;
             var empty = world.CreateDisk();
             instance.Disk = empty;
             await cluster.StartAsync(instance);
@@ -86,7 +85,6 @@ internal sealed class Events(NodeWorld world, Deployment cluster)
             {
                 world.Note($"the volume of {instance} returns");
                 instance.Disk = volume;
-                cluster.Registers.OnVolumeReturned(unmountedAt);
             }
         }
 

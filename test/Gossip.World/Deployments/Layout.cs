@@ -20,8 +20,11 @@ internal sealed record Layout(int Nodes, int Seeds, Directories Directories = Di
 
     public bool IsTcpOnly { get; init; }
 
-    /// <summary>Whether the nodes have <see cref="TableFounding.Never"/> from their first start, so that an operator creates the table.</summary>
-    public bool NeedsInit { get; init; }
+    /// <summary>The setting at the first start.</summary>
+    public TableFounding Founding { get; init; } = TableFounding.Default;
+
+    /// <summary>How many of the first instances are programs on one machine.</summary>
+    public int Crowd { get; init; } = 1;
 
     public int MinVoters { get; init; } = 1;
 

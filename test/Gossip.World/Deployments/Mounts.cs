@@ -1,9 +1,8 @@
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.World;
 
 /// <summary>Nodes start on other directories, and get their own back. No disk is lost, so each acknowledged write is still on one.</summary>
-/// <remarks>With <see cref="TableFounding.Never"/>, no read may lack a write. Otherwise a health check must warn if a write from before is missing.</remarks>
+/// <remarks>No read may lack a write, and no run may need an excuse.</remarks>
 internal sealed class Mounts(NodeWorld world, Deployment cluster)
 {
     private readonly Dictionary<Instance, SimulatedDisk> _otherDisks = cluster.Instances.ToDictionary(static one => one, _ => world.CreateDisk());
@@ -12,29 +11,23 @@ internal sealed class Mounts(NodeWorld world, Deployment cluster)
 
     private bool Maybe => world.Pick(true, false);
 
-    private bool IsStrict => cluster.Founding == TableFounding.Never;
-
-    public static async Task PlayAsync(NodeWorld world, TableFounding founding)
+    public static async Task PlayAsync(NodeWorld world)
     {
-        var cluster = await StartAsync(world, founding);
+        var cluster = await StartAsync(world);
         await new Mounts(world, cluster).PlayAsync();
-        if (founding == TableFounding.Never && world.Excuses.Count > 0)
+        if (world.Excuses.Count > 0)
         {
             throw new ViolationException("writes-stay", $"the run needs an excuse: {world.Excuses.First()}");
         }
     }
 
-    /// <summary>Starts a cluster with directories, and rolls the setting out.</summary>
-    public static async Task<Deployment> StartAsync(NodeWorld world, TableFounding founding)
+    /// <summary>Starts a cluster with directories, and otherwise default settings.</summary>
+    public static Task<Deployment> StartAsync(NodeWorld world)
     {
         var nodes = world.Pick(1, 2, 3, 3, 3, 3, 4, 4, 5);
         var seeded = new Layout(nodes, Math.Min(nodes, 3));
         var layout = world.Pick(seeded, seeded, seeded with { Seeds = 1 }, seeded with { Seeds = 0 }, Pods.Of(nodes) with { IsNumbered = true });
-        var cluster = await Deployment.StartAsync(world, layout with { Directories = Directories.All });
-        cluster.Founding = founding;
-        await cluster.RollAsync(surges: false);
-        await Recovery.DemandWorkingAsync(cluster);
-        return cluster;
+        return Deployment.StartAsync(world, layout with { Directories = Directories.All });
     }
 
     private async Task PlayAsync()
@@ -53,43 +46,24 @@ internal sealed class Mounts(NodeWorld world, Deployment cluster)
             await WriteAsync();
         }
 
-        List<string> before = [.. _written];
         var struck = cluster.Instances.OrderBy(_ => world.Random.NextUInt64()).Take(world.Pick(1, 2, 2, 3, 3, 5)).ToList();
-        var unmountedAt = world.Time.Now;
         await SwapAsync(struck, isRolling: world.Random.Next(4) == 0);
         await world.PassAsync(world.Pick(3, 30, 30, 90));
-        await DemandAllIfStrictAsync();
+        await DemandAllAsync();
         await WriteAsync();
-        cluster.Registers.OnVolumeReturned(unmountedAt);
         await SwapAsync(struck, isRolling: Maybe);
-        var problem = await Recovery.WaitAsync(cluster);
-        if (problem is not null && IsStrict)
+        if (await Recovery.WaitAsync(cluster) is not null)
         {
             world.Result = "the other directories had the votes; ";
-            await DemandAllIfStrictAsync();
+            await DemandAllAsync();
             await SwapAsync(struck, isRolling: false);
             await Recovery.DemandWorkingAsync(cluster);
             await SwapAsync(struck, isRolling: true);
             await Recovery.DemandWorkingAsync(cluster);
-            problem = null;
         }
 
         await world.PassAsync(20);
-        await DemandAllIfStrictAsync();
-        await JudgeAsync(before, isDown: problem is not null);
-    }
-
-    private async Task JudgeAsync(List<string> before, bool isDown)
-    {
-        var missing = await FindMissingAsync();
-        var healths = await Task.WhenAll(cluster.Instances.Select(static one => one.Process.CheckHealthAsync()));
-        var isSilent = healths.All(static health => health.Status == HealthStatus.Healthy);
-        var lacks = missing.Overlaps(before) ? "lacks earlier writes" : missing.Count > 0 ? "lacks writes made meanwhile" : "lacks nothing";
-        world.Result += $"{lacks}, {(isDown ? "needs a person" : isSilent ? "Healthy" : "warns")}.";
-        if (isSilent && missing.Overlaps(before))
-        {
-            throw new ViolationException("disks-count", "all disks are back and all nodes are Healthy, but earlier writes are missing");
-        }
+        await DemandAllAsync();
     }
 
     private async Task SwapAsync(List<Instance> struck, bool isRolling)
@@ -132,9 +106,9 @@ internal sealed class Mounts(NodeWorld world, Deployment cluster)
         }
     }
 
-    private async Task DemandAllIfStrictAsync()
+    private async Task DemandAllAsync()
     {
-        if (IsStrict && await FindMissingAsync() is { Count: > 0 } missing)
+        if (await FindMissingAsync() is { Count: > 0 } missing)
         {
             throw new ViolationException("writes-stay", $"a read lacks {missing.Count} of {_written.Count} writes");
         }

@@ -106,7 +106,6 @@ internal static class MovedDirectories
     public static async Task PlayWithoutDataAsync(NodeWorld world)
     {
         var cluster = await Deployment.StartAsync(world, Pods.Of(2) with { Directories = Directories.All });
-        cluster.Founding = TableFounding.Never;
         await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
         for (var left = 6; left > 0; left--)
         {

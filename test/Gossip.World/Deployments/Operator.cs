@@ -5,6 +5,9 @@ internal sealed class Operator(Deployment cluster)
 {
     public const string StartAnew = "stop all nodes, start them with empty data directories";
 
+    /// <summary>The seconds after which the members know each other. The tool waits for that.</summary>
+    private const double InitDelay = 3;
+
     private const string NoCopy = "no reachable member has a copy";
 
     private NodeWorld World => cluster.World;
@@ -33,7 +36,13 @@ internal sealed class Operator(Deployment cluster)
     public async Task InitializeAsync()
     {
         await World.UntilAsync(30, () => cluster.Wanted.TrueForAll(static member => member.Process.IsRunning));
-        foreach (var member in cluster.Wanted)
+        await World.PassAsync(InitDelay);
+        if (!cluster.Registers.HasOperator && cluster.Wanted.Exists(static member => member.Node.TableOrNull!.Agreement.Voters is not null))
+        {
+            return; // at the first start, nodes without a directory may have met before any node with one
+        }
+
+        foreach (var member in cluster.Wanted.Where(static member => member.Node.Options.Table!.Votes))
         {
             if (await member.Node.GetActivityAsync(member.Node.Id) is not { AwaitsTable: true, KnowsTable: false })
             {
@@ -65,7 +74,7 @@ internal sealed class Operator(Deployment cluster)
         new("`gossip table recover`", _ => RecoverAsync()),
         new("`gossip table init`", _ => InitializeAsync()),
         new("start the missing nodes", _ => StartMissingAsync()),
-        new("start the nodes once without Table.Founding", _ => StartWithoutNeverAsync()),
+        new("start the nodes once with Table.Founding = Seeds", _ => StartWithSeedsAsync()),
         new("raise Table.InitialNodes", _ => RaiseInitialNodesAsync()),
     ];
 
@@ -99,8 +108,8 @@ internal sealed class Operator(Deployment cluster)
 
     private Task StartMissingAsync() => cluster.ScaleAsync(Math.Max(cluster.Layout.Nodes, cluster.Instances.Count));
 
-    /// <summary>The setting stays off, because further remedies may be needed before the table exists.</summary>
-    private Task StartWithoutNeverAsync()
+    /// <summary>The setting stays, because further remedies may be needed before the table exists.</summary>
+    private Task StartWithSeedsAsync()
     {
         cluster.Founding = TableFounding.Seeds;
         return RestartAllAsync();
@@ -149,7 +158,7 @@ internal sealed class Operator(Deployment cluster)
         World.Result += " all data is lost;";
         await Task.WhenAll(World.Processes.Select(static process => process.StopAsync()).ToList());
         await ReplaceDirectoriesAsync(cluster.Wanted);
-        if (cluster.Founding == TableFounding.Never)
+        if (cluster.NeedsInit)
         {
             await InitializeAsync();
         }

@@ -22,17 +22,17 @@ internal static class RandomDeployment
         await PlayEventsAsync(cluster);
     }
 
-    /// <summary>The same events, on a cluster that follows production.md or the sample's StatefulSet. Half of them lack <c>MinVoters</c>.</summary>
+    /// <summary>The same events, on a cluster that follows production.md or the sample's StatefulSet. Some have zones, or <c>MinVoters</c>.</summary>
     public static async Task PlayChecklistAsync(NodeWorld world)
     {
         var nodes = world.Pick(3, 3, 3, 4, 5, 6);
         var layout = world.Pick(new(nodes, Seeds: 3), new(nodes, Seeds: 0), Pods.Of(nodes)) with
         {
             Directories = Directories.All,
-            Zones = world.Pick("abc", "aabbc", "abcdef"),
-            NeedsInit = true,
-            MinVoters = world.Pick(1, 3),
+            Zones = world.Pick("", "", "abc", "aabbc", "abcdef"),
+            MinVoters = world.Pick(1, 1, 3),
         };
+        layout = layout with { Crowd = layout is { Seeds: > 0, Zones: "" } ? world.Pick(1, 2, 3) : 1 };
         var cluster = await Deployment.StartAsync(world, layout);
         world.Result = $"MinVoters {layout.MinVoters};";
         await PlayEventsAsync(cluster);
@@ -78,7 +78,7 @@ internal static class RandomDeployment
         await Recovery.DemandWorkingOrAdviceAsync(cluster);
     }
 
-    /// <summary>Some clusters have lossy links. Half of those with directories roll out <see cref="TableFounding.Never"/>, as the manual advises.</summary>
+    /// <summary>Some clusters have lossy links.</summary>
     private static async Task<Deployment> StartAsync(NodeWorld world, Layout layout)
     {
         if (world.Random.Next(6) == 0)
@@ -88,17 +88,6 @@ internal static class RandomDeployment
             world.Result = "lossy links;";
         }
 
-        var cluster = await Deployment.StartAsync(world, layout);
-        if (layout.Directories == Directories.All && world.Pick(true, false))
-        {
-            world.Note("Founding = Never is rolled out");
-            world.Result += " Never;";
-            cluster.Founding = TableFounding.Never;
-            await cluster.RollAsync(surges: false);
-            await Recovery.DemandWorkingAsync(cluster);
-            cluster.Registers.IsProtected = true;
-        }
-
-        return cluster;
+        return await Deployment.StartAsync(world, layout);
     }
 }

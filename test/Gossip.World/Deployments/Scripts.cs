@@ -11,10 +11,10 @@ internal static class Scripts
     {
         ["seed-restart"] = On(new(3, Seeds: 1), static cluster => RestartSeedAsync(cluster, seconds: 8)),
         ["seed-with-new-disk"] = On(new(3, Seeds: 1, Directories.All), static cluster => RestartSeedAsync(cluster, seconds: 300)),
-        ["seed-back-before-suspicion"] = On(new(2, Seeds: 1, Directories.All), ReplaceSeedAtOnceAsync),
-        ["succession-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), SucceedBesideSlowStoreAsync),
-        ["succession-from-late-voter"] = On(EmptyVoters.Four, EmptyVoters.AwaitLastDiskAsync),
-        ["succession-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
+        ["seed-back-before-suspicion"] = On(new(2, Seeds: 1), ReplaceSeedAtOnceAsync),
+        ["recovery-beside-slow-store"] = On(new(3, Seeds: 3, Directories.All), RecoverBesideSlowStoreAsync),
+        ["recovery-from-late-voter"] = On(EmptyVoters.Four, EmptyVoters.AwaitLastDiskAsync),
+        ["recovery-without-any-copy"] = On(EmptyVoters.Four, static cluster => EmptyVoters.LoseAllCopiesAsync(cluster, returning: 3)),
         ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseMemoriesAsync(cluster, returning: 2)),
         ["succession-beside-two-workers"] = On(new(5, Seeds: 3), static cluster => EmptyVoters.LoseMemoriesAsync(cluster, returning: 3)),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
@@ -49,15 +49,22 @@ internal static class Scripts
         ["client-backlog"] = OverloadScenario.PlayClientBacklogAsync,
         ["burst-beside-long-calls"] = OverloadScenario.PlayCrowdedSlotsAsync,
         ["past-clients"] = On(new(1, Seeds: 1), Visits.PlayAsync),
-        ["never-ordinary-life"] = EmptyDirectories.LiveWithNeverAsync,
-        ["never-all-disks-lost"] = EmptyDirectories.LoseAllWithNeverAsync,
-        ["never-two-disks-lost"] = On(Copies.Three, EmptyDirectories.RecoverWithNeverAsync),
-        ["never-node-id-twice-at-once"] = On(Copies.Three, static cluster =>
-        {
-            cluster.Founding = TableFounding.Never;
-            return Copies.StartIdTwiceAtOnceAsync(cluster);
-        }),
-        ["recovery-acknowledged"] = On(Copies.Three, EmptyDirectories.AcknowledgeAsync),
+        ["ordinary-life"] = EmptyDirectories.LiveAsync,
+        ["all-disks-lost"] = EmptyDirectories.LoseAllAsync,
+        ["two-disks-lost"] = On(Copies.Three, EmptyDirectories.RecoverAsync),
+        ["two-disks-lost-with-seeds"] = On(Copies.Three with { Founding = TableFounding.Seeds }, EmptyDirectories.LoseTwoWithSeedsAsync),
+        ["one-to-three"] = On(new(1, Seeds: 1, Directories.All), EmptyDirectories.GrowWhileDownAsync),
+        ["empty-directory-beside-workers"] = On(new(3, Seeds: 3), EmptyDirectories.WaitBesideWorkersAsync),
+        ["one-of-two-disks-lost"] = On(TwoDisks.Pair, TwoDisks.LoseOneOfTwoAsync),
+        ["stop-together"] = On(Copies.Three, ThreeVoters.ResumeWithAnyTwoAsync),
+        ["stop-together-beside-writer"] = On(Copies.Three, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
+        ["stop-together-beside-drain"] = On(Copies.Three, ThreeVoters.DrainWhileAllStopAsync, ThreeVoters.AddLastWriter),
+        ["stop-together-of-two"] = On(TwoDisks.Pair, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
+        ["stop-in-turn"] = On(Copies.Three, TwoDisks.SaveInTurnAsync, ThreeVoters.AddLastWriter),
+        ["workers-stop-last"] = On(Copies.Three, TwoDisks.StopWorkersLastAsync),
+        ["entries-without-directories"] = On(new(3, Seeds: 3), TwoDisks.WriteWithoutDirectoriesAsync),
+        ["crowded-machine"] = On(Zones.Crowded, Zones.LoseCrowdedMachineAsync),
+        ["pods-stop-together-through-zero"] = On(ThreeVoters.StatefulSet with { MinVoters = 1 }, ThreeVoters.ShrinkThroughZeroAsync),
         ["recovery-without-directories"] = On(new(3, Seeds: 3), EmptyDirectories.RecoverWithoutDirectoriesAsync),
         ["intact-disk-last"] = EmptyDirectories.BootIntactDiskLastAsync,
         ["shutdown-into-memory"] = On(new(3, Seeds: 3), Shutdowns.LoseVotesInMemoryAsync),
@@ -78,7 +85,7 @@ internal static class Scripts
         ["pods-min-voters-through-zero"] = On(ThreeVoters.StatefulSet, ThreeVoters.ShrinkThroughZeroAsync),
         ["zones-through-rollout"] = On(Zones.Six, Zones.RollAndCutAsync),
         ["zones-with-workers"] = On(Zones.SeedsInOne, Zones.AddWorkersAsync),
-        ["zones-with-workers-and-never"] = On(Zones.SeedsInOneWithInit, Zones.AddWorkersAsync),
+        ["zones-with-workers-and-directories"] = On(Zones.SeedsInOneWithInit, Zones.AddWorkersAsync),
         ["zones-with-workers-without-votes"] = On(Zones.SeedsInOne, Zones.AddWorkersWithoutVotesAsync),
         ["zones-after-outage"] = On(Zones.Six, Zones.LoseZoneAsync),
         ["coordinator-far"] = static world => SickCoordinators.SlowDownAsync(world, new(RoundTripMs: 240, Mbit: 1000), size: 100),
@@ -113,10 +120,11 @@ internal static class Scripts
         ["site-outlives-pods"] = On(Pods.Of(3), ReplaceAllBesideSiteAsync),
         ["site-remembers-cut-off-voters"] = On(new(3, Seeds: 0), ReplaceCutOffBesideSiteAsync),
         ["site-remembers-cut-off-disks"] = On(new(3, Seeds: 0, Directories.All), ReplaceCutOffBesideSiteAsync),
-        ["worker-restarts-beside-empty-list"] = On(new(3, Seeds: 0, Directories.All), RestartWorkerBesideEmptyListAsync),
+        ["worker-restarts-beside-empty-list"] = On(
+            new(3, Seeds: 0, Directories.All) { Founding = TableFounding.Seeds }, RestartWorkerBesideEmptyListAsync),
         ["recovery-on-new-node"] = On(new(2, Seeds: 0, Directories.All), RecoverOnNewNodeAsync),
         ["advice-beside-damaged-log"] = static world => AdviseBesideDamagedLogAsync(world, new(2, Seeds: 2)),
-        ["advice-beside-store-without-table"] = On(new(1, Seeds: 0, Directories.All) { NeedsInit = true }, AdviseBesideStoreWithoutTableAsync),
+        ["advice-beside-store-without-table"] = On(new(1, Seeds: 0, Directories.All), AdviseBesideStoreWithoutTableAsync),
         ["advice-on-new-node"] = AdviseNewNodeAsync,
         ["cache-through-rolling-update"] = On(new(3, Seeds: 3), RollWithCacheAsync, static services => services.AddGossipCache()),
         ["slow-disks"] = On(Copies.Three, SlowDisks.PlayAsync),
@@ -133,7 +141,7 @@ internal static class Scripts
         ["reattached"] = On(Copies.Three with { Seeds = 0 }, SharedVolumes.ReattachEachAsync),
         ["reattached-of-two"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachEachAsync),
         ["reattached-while-store-opens"] = On(new(2, Seeds: 0, Directories.All), SharedVolumes.ReattachWhileStoreOpensAsync),
-        ["reattached-before-first-vote"] = On(new(1, Seeds: 0, Directories.All), SharedVolumes.ReattachBeforeFirstVoteAsync),
+        ["reattached-before-first-vote"] = On(new(1, Seeds: 0, Directories.All) { Founding = TableFounding.Seeds }, SharedVolumes.ReattachBeforeFirstVoteAsync),
         ["reattached-while-alone"] = SharedVolumes.ReattachWhileAloneAsync,
         ["reattached-and-moved"] = On(Copies.Three with { Seeds = 0 }, SharedVolumes.ReattachAndMoveAsync),
         ["start-first-share"] = On(new(1, Seeds: 0, Directories.All), SharedVolumes.StartSuccessorFirstAsync),
@@ -283,14 +291,15 @@ internal static class Scripts
         await Task.WhenAll(cluster.CrashAsync(accuser), cut);
     }
 
-    private static async Task SucceedBesideSlowStoreAsync(Deployment cluster)
+    private static async Task RecoverBesideSlowStoreAsync(Deployment cluster)
     {
         await Task.WhenAll(cluster.Instances.Select(cluster.CrashAsync));
         cluster.Replace(cluster[0]);
         cluster.Replace(cluster[1]);
         cluster[2].Disk!.OpeningTime = TimeSpan.FromSeconds(40);
         await cluster.ScaleAsync(3);
-        await cluster.World.PassAsync(40);
+        await cluster.World.PassAsync(10);
+        await new Operator(cluster).RepairAsync();
     }
 
     private static async Task ReplaceVoterBehindCutsAsync(Deployment cluster)
@@ -399,7 +408,7 @@ internal static class Scripts
         await site.StopAsync();
     }
 
-    /// <summary>The only voter is lost, and no running node has seen it.</summary>
+    /// <summary>One of two voters is lost, and no running node has seen it.</summary>
     private static async Task RecoverOnNewNodeAsync(Deployment cluster)
     {
         var voter = cluster[(await cluster[0].Node.GetTableStatusAsync()).IsVoter ? 0 : 1];
@@ -407,6 +416,7 @@ internal static class Scripts
         cluster.Replace(voter);
         await cluster.ScaleAsync(2);
         await cluster.World.PassAsync(10);
+        cluster.Registers.OnOperator();
         await voter.Node.RecoverAsync();
     }
 

@@ -54,8 +54,6 @@ internal static class SharedVolumes
     public static async Task ReattachWhileAloneAsync(NodeWorld world)
     {
         var cluster = await Deployment.StartAsync(world, Pods.Of(1) with { Directories = Directories.All });
-        cluster.Founding = TableFounding.Never;
-        cluster.Registers.IsProtected = true;
         await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
         await world.PassAsync(10);
 
@@ -74,8 +72,6 @@ internal static class SharedVolumes
     public static async Task ReattachLastMemberAsync(NodeWorld world)
     {
         var cluster = await Deployment.StartAsync(world, Pods.Of(2) with { Directories = Directories.All });
-        cluster.Founding = TableFounding.Never;
-        cluster.Registers.IsProtected = true;
         await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: true);
         await world.PassAsync(20);
         await cluster.ScaleAsync(1);

@@ -21,7 +21,6 @@ internal static class Shutdowns
     /// <summary>The last node fails between the seal and the install, and never returns.</summary>
     public static async Task LoseNewVoterAsync(Deployment cluster)
     {
-        await RollOutNeverAsync(cluster);
         await CutHandoverAsync(cluster);
         await cluster.ScaleAsync(2);
         await DemandDownAsync(cluster);
@@ -31,7 +30,6 @@ internal static class Shutdowns
     /// <summary>The last node fails between the seal and the install. It returns late, after the others have restarted again.</summary>
     public static async Task AwaitNewVoterAsync(Deployment cluster)
     {
-        await RollOutNeverAsync(cluster);
         await CutHandoverAsync(cluster);
         await RestartInTurnAsync(cluster, cluster.Instances[..2]);
         await cluster.StartAsync(cluster[2]);
@@ -40,7 +38,6 @@ internal static class Shutdowns
     /// <summary>All voters stop. The spare node that gets their votes fails before it has a copy, so it cannot tell who the old voters are.</summary>
     public static async Task AwaitSpareWithoutCopyAsync(Deployment cluster)
     {
-        await RollOutNeverAsync(cluster);
         await cluster.World.PassAsync(3);
         var voters = cluster.Wanted;
         var spare = cluster.Add();
@@ -51,14 +48,6 @@ internal static class Shutdowns
 
         await RestartInTurnAsync(cluster, voters);
         await cluster.StartAsync(spare);
-    }
-
-    private static async Task RollOutNeverAsync(Deployment cluster)
-    {
-        cluster.Founding = TableFounding.Never;
-        await cluster.RollAsync(surges: false);
-        await Recovery.DemandWorkingAsync(cluster);
-        cluster.Registers.IsProtected = true;
     }
 
     private static async Task CutHandoverAsync(Deployment cluster)

@@ -5,18 +5,19 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gossip.World;
 
-/// <summary>What <see cref="TableOptions.MinVoters"/> promises, and what it costs.</summary>
+/// <summary>What voters promise when they stop together or have <see cref="TableOptions.MinVoters"/>, and what that costs.</summary>
 internal static class ThreeVoters
 {
-    public static Layout Machines { get; } = Copies.Three with { NeedsInit = true, MinVoters = 3 };
+    public static Layout Machines { get; } = Copies.Three with { MinVoters = 3 };
 
-    public static Layout StatefulSet { get; } = Pods.Of(5) with { Directories = Directories.All, IsNumbered = true, NeedsInit = true, MinVoters = 3 };
+    public static Layout StatefulSet { get; } = Pods.Of(5) with { Directories = Directories.All, IsNumbered = true, MinVoters = 3 };
 
     /// <summary>All nodes stop at some pace. Any two of them must then resume without an operator, and with every write.</summary>
     public static async Task ResumeWithAnyTwoAsync(Deployment cluster)
     {
         var world = cluster.World;
-        foreach (var gap in new[] { 0, 0.1, 1, 3 })
+        double[] gaps = cluster.Layout.MinVoters > 1 ? [0, 0.1, 1, 3] : [0, 0, 0.1, 0.5];
+        foreach (var gap in gaps)
         {
             await Task.WhenAll(cluster.Instances.Select(async (instance, index) =>
             {
@@ -63,7 +64,7 @@ internal static class ThreeVoters
         {
             var gap = world.Pick(0, 0.3, 3);
             var others = cluster.Wanted.FindAll(instance => instance != slow);
-            slow.Process.Get<LastWriter>().Work = () => DemandWriteAsync(cluster, slow);
+            SaveAtStop(cluster, slow);
             await Task.WhenAll([DrainAndStopAsync(slow), .. others.Select((other, index) => StopLaterAsync(other, index * gap))]);
             await cluster.ScaleAsync(cluster.Layout.Nodes);
             await Recovery.DemandWorkingAsync(cluster);
@@ -192,7 +193,6 @@ internal static class ThreeVoters
         {
             var others = cluster.Wanted.FindAll(instance => instance != replaced);
             var volumes = others.ConvertAll(static instance => instance.Disk);
-            var unmountedAt = world.Time.Now;
             await cluster.CrashAsync(others[0]);
             await cluster.CrashAndStartAsync([replaced], isReplaced: true);
             await world.PassAsync(2);
@@ -201,7 +201,6 @@ internal static class ThreeVoters
                 await RestartAsync(other, world.CreateDisk());
             }
 
-            cluster.Registers.OnVolumeReturned(unmountedAt);
             await RestartAsync(others[0], volumes[0]);
             await RestartAsync(others[1], volumes[1]);
             await Recovery.DemandWorkingAsync(cluster);
@@ -219,6 +218,18 @@ internal static class ThreeVoters
     public static void AddLastWriter(IServiceCollection services) =>
         services.AddSingleton<LastWriter>().AddHostedService(static provider => provider.GetRequiredService<LastWriter>());
 
+    public static void SaveAtStop(Deployment cluster, Instance instance) => instance.Process.Get<LastWriter>().Work = () => DemandWriteAsync(cluster, instance);
+
+    public static async Task StopInTimeAsync(Deployment cluster, Instance instance, double seconds)
+    {
+        var begun = cluster.World.Time.Now;
+        await cluster.StopAsync(instance);
+        if (cluster.World.Time.Now - begun > TimeSpan.FromSeconds(seconds))
+        {
+            throw new ViolationException("progress", $"{instance} took {cluster.World.Time.Now - begun} to stop");
+        }
+    }
+
     private static async Task DemandWriteAsync(Deployment cluster, Instance instance)
     {
         try
@@ -228,16 +239,6 @@ internal static class ThreeVoters
         catch (GossipException e)
         {
             cluster.World.Fail(new ViolationException("saves", $"{instance} cannot save while all nodes stop: {e.Message}"));
-        }
-    }
-
-    private static async Task StopInTimeAsync(Deployment cluster, Instance instance, double seconds)
-    {
-        var begun = cluster.World.Time.Now;
-        await cluster.StopAsync(instance);
-        if (cluster.World.Time.Now - begun > TimeSpan.FromSeconds(seconds))
-        {
-            throw new ViolationException("progress", $"{instance} took {cluster.World.Time.Now - begun} to stop");
         }
     }
 

@@ -14,7 +14,7 @@ internal static class TwoReleases
         var cut = cluster.CutOffAsync([killed], 30);
         var stranger = new NodeProcess(world, killed.Machine, disk: null, options =>
         {
-            options.Table = new TableOptions();
+            options.Table = new TableOptions { AcceptLoss = true };
             options.EncryptionKeys.Add(killed.Node.Options.EncryptionKeys[0]);
             options.Seeds.Add($"{world.Network.AddressOf(killed.Machine)}");
             options.SeedsListAllNodes = true;

@@ -2,7 +2,7 @@ using Gossip.Agreement;
 
 namespace Gossip.World;
 
-/// <summary>Nodes with <see cref="TableOptions.Zone"/>. The voters must be spread over the zones, and must then stay where they are.</summary>
+/// <summary>The voters must be spread over zones and machines, and must then stay where they are.</summary>
 internal static class Zones
 {
     private const int SeedsOutvotedEvent = 121;
@@ -13,8 +13,27 @@ internal static class Zones
     /// <summary>Three seeds share a zone. The next two nodes get two other zones.</summary>
     public static Layout SeedsInOne { get; } = new(3, Seeds: 3) { Zones = "aaabc" };
 
-    /// <summary>The same with the checklist's settings, under which the seeds are no initial nodes. The tool takes the fourth machine.</summary>
-    public static Layout SeedsInOneWithInit { get; } = new(3, Seeds: 3, Directories.All) { Zones = "aaaabc", NeedsInit = true };
+    /// <summary>The same with directories, with which the seeds are no initial nodes.</summary>
+    public static Layout SeedsInOneWithInit { get; } = SeedsInOne with { Directories = Directories.All };
+
+    /// <summary>Three programs on one machine.</summary>
+    public static Layout Crowded { get; } = new(3, Seeds: 1, Directories.All) { Crowd = 3 };
+
+    /// <summary>Two machines join, and the first one is lost with its three programs.</summary>
+    public static async Task LoseCrowdedMachineAsync(Deployment cluster)
+    {
+        var crowd = cluster.Wanted;
+        await cluster.ScaleAsync(5);
+        await Recovery.DemandWorkingAsync(cluster);
+        await DemandSpreadAsync(cluster);
+        foreach (var program in crowd)
+        {
+            program.IsWanted = false;
+            await cluster.CrashAsync(program);
+        }
+
+        await DemandWritesAsync(cluster, cluster.Wanted);
+    }
 
     /// <summary>The spread gives two workers the majority. Each seed must warn once, and report it to the tool.</summary>
     public static async Task AddWorkersAsync(Deployment cluster)
@@ -88,7 +107,7 @@ internal static class Zones
         await DemandSpreadAsync(cluster);
     }
 
-    /// <summary>Demands of a working cluster that no vote could move to an emptier zone, and that none moves.</summary>
+    /// <summary>Demands of a working cluster that no vote could move to an emptier zone or machine, and that none moves.</summary>
     public static async Task DemandSpreadAsync(Deployment cluster)
     {
         cluster.IsIdle = true;
@@ -105,7 +124,7 @@ internal static class Zones
         foreach (var voter in voters)
         {
             var spares = cluster.Wanted.Except(voters).Where(spare => spare.Disk is not null || voter.Disk is null);
-            if (spares.FirstOrDefault(spare => VotesBeside(voter) - VotesBeside(spare) >= 2) is { } better)
+            if (spares.FirstOrDefault(spare => Gain(voter, spare, ZoneOf) >= 2 || SpreadsMachines(voter, spare)) is { } better)
             {
                 throw new ViolationException("zones", $"the voters are {string.Join(' ', voters)}, although {better} could replace {voter}");
             }
@@ -113,7 +132,12 @@ internal static class Zones
 
         Configuration Voters() => cluster.Wanted[0].Node.TableOrNull!.Agreement.Voters!;
 
-        int VotesBeside(Instance instance) => voters.Count(voter => ZoneOf(voter) == ZoneOf(instance));
+        bool SpreadsMachines(Instance from, Instance to) => Gain(from, to, MachineOf) >= 2 && (Gain(from, to, ZoneOf) > 0 || ZoneOf(from) == ZoneOf(to));
+
+        string MachineOf(Instance instance) => $"{cluster.World.Network.AddressOf(instance.Machine).ToIPAddress()}";
+
+        int Gain(Instance from, Instance to, Func<Instance, string> placeOf) =>
+            voters.Count(voter => placeOf(voter) == placeOf(from)) - voters.Count(voter => placeOf(voter) == placeOf(to));
     }
 
     private static async Task DemandWritesAsync(Deployment cluster, IEnumerable<Instance> spared)
@@ -124,7 +148,7 @@ internal static class Zones
         }
         catch (GossipException e)
         {
-            throw new ViolationException("zones", $"the loss of one zone fails a write: {e.Message}");
+            throw new ViolationException("zones", $"the loss of one zone or machine fails a write: {e.Message}");
         }
     }
 

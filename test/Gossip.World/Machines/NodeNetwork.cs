@@ -74,9 +74,15 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>Whether the bytes behind a healed cut wait for TCP's next retransmission. Otherwise they arrive at once.</summary>
     public bool BacksOff { get; set; }
 
-    public NodeEndpoint AddressOf(int machine) => IsLaptop
-        ? NodeEndpoint.From(IPAddress.Loopback, (ushort)(GossipAddress.DefaultPort + machine - 1))
-        : NodeEndpoint.FromIpv4(FirstAddress + (uint)machine, GossipAddress.DefaultPort);
+    /// <summary>The programs that share the IP address of another machine, with that machine. Each has a port of its own.</summary>
+    public Dictionary<int, int> Hosts { get; } = [];
+
+    public NodeEndpoint AddressOf(int machine) => machine switch
+    {
+        _ when IsLaptop => NodeEndpoint.From(IPAddress.Loopback, (ushort)(GossipAddress.DefaultPort + machine - 1)),
+        _ when Hosts.TryGetValue(machine, out var host) => NodeEndpoint.FromIpv4(FirstAddress + (uint)host, (ushort)(GossipAddress.DefaultPort + machine - 1)),
+        _ => NodeEndpoint.FromIpv4(FirstAddress + (uint)machine, GossipAddress.DefaultPort),
+    };
 
     public bool IsFree(NodeEndpoint address) => !_listening.ContainsKey(MachineOf(address)) || Forwarded.Contains(MachineOf(address));
 
@@ -231,5 +237,9 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
         }
     }
 
-    private int MachineOf(NodeEndpoint address) => IsLaptop ? address.Port - GossipAddress.DefaultPort + 1 : (int)(address.Ipv4Bits - FirstAddress);
+    private int MachineOf(NodeEndpoint address)
+    {
+        var byPort = address.Port - GossipAddress.DefaultPort + 1;
+        return IsLaptop || Hosts.ContainsKey(byPort) ? byPort : (int)(address.Ipv4Bits - FirstAddress);
+    }
 }

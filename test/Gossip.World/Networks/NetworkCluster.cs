@@ -51,7 +51,7 @@ internal sealed class NetworkCluster(NodeWorld world)
         {
             var member = new NodeProcess(world, machine, world.CreateDisk(), options =>
             {
-                options.Table = new TableOptions { LeaseTime = TimeSpan.FromSeconds(leaseSeconds) };
+                options.Table = new TableOptions { Founding = TableFounding.Seeds, LeaseTime = TimeSpan.FromSeconds(leaseSeconds) };
                 AddKeyAndSeeds(options);
             });
             member.Node.Messages.HandleInline(Parcel, static (_, _) => { });

@@ -18,7 +18,7 @@ internal static class StoppingVoters
         world.Network.Quality = link;
         var voter = new NodeProcess(world, 1, null, static options =>
         {
-            options.Table = new TableOptions { Founding = TableFounding.Single };
+            options.Table = new TableOptions { AcceptLoss = true, Founding = TableFounding.Single };
             options.AllowPlaintext = true;
             options.StopTimeout = TimeSpan.FromMinutes(5);
         });
@@ -26,7 +26,7 @@ internal static class StoppingVoters
         await voter.Node.Store.IncrementAsync("count");
         var heir = new NodeProcess(world, 2, null, options =>
         {
-            options.Table = new TableOptions { Founding = TableFounding.Never };
+            options.Table = new TableOptions { AcceptLoss = true, Founding = TableFounding.Never };
             options.AllowPlaintext = true;
             options.Seeds.Add($"{world.Network.AddressOf(voter.Machine)}");
         });

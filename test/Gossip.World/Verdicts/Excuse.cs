@@ -5,15 +5,15 @@ namespace Gossip.World;
 /// <param name="Page">The page that states it.</param>
 internal record Excuse(string Text, string Page)
 {
-    public static Excuse SuccessorLacksWrites { get; } = new("an automatic recovery has lost writes", "docs/features/table.md#automatic-recovery");
+    public static Excuse SuccessorLacksWrites { get; } = new("an automatic recovery without directories has lost writes", "docs/features/table.md#automatic-recovery");
 
     public static Excuse RemedyLacksWrites { get; } = new(
         "an operator has given up writes whose copies were lost", "docs/orleans/outage.md#voters-are-permanently-lost");
 
     public static Excuse MemoryLost { get; } = new("a cluster without data directories has lost its store", "docs/orleans/storage.md#data-directory");
 
-    public static Excuse EmptyDirectories { get; } = new(
-        "a cluster with data directories has started a new store", "docs/orleans/data-directories.md#missing-old-or-copied-directories");
+    public static Excuse DisksAway { get; } = new(
+        "nodes without a directory have begun anew while all nodes with one were away", "docs/orleans/data-directories.md#nodes-without-a-directory");
 
     public static Excuse RivalSuccessor { get; } = new("a successor arose out of reach of its rival", "docs/reference/limits.md#two-tables");
 
@@ -22,9 +22,6 @@ internal record Excuse(string Text, string Page)
     public static Excuse LateListInPartition { get; } = new("a late list hid the other side of a partition", "docs/internals/node-list.md#two-tables");
 
     public static Excuse DeletedPodsRunOn { get; } = new("pods that were deleted by force kept their own table", "docs/internals/node-list.md#two-tables");
-
-    public static Excuse ReturnedVolume { get; } = new(
-        "a volume returned after the cluster had replaced its table", "docs/orleans/data-directories.md#missing-old-or-copied-directories");
 
     public static Excuse HolderInEachStore { get; } = new("two stores have each granted the lock", "docs/reference/limits.md#two-tables");
 

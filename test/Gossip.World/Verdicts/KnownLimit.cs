@@ -14,9 +14,6 @@ internal sealed record KnownLimit(string Text, string Page, params string[] Rule
 
     public static KnownLimit RestartWithLateList { get; } = new("a node restarted with a list that lacked all running nodes", OfTheDesign, "one-table");
 
-    public static KnownLimit VolumeAfterRecovery { get; } =
-        new("volumes brought a replaced table back", "docs/orleans/data-directories.md#missing-old-or-copied-directories", "one-holder", "one-majority");
-
     public static KnownLimit NewOwnerStopped { get; } =
         new("a lone node stopped, because a member still ran on its directory", "docs/internals/disk.md#copied-directories", "advice");
 

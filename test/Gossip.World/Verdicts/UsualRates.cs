@@ -16,10 +16,8 @@ internal static class UsualRates
             [Excuse.MissedAfterFailure] = 85,
             [Excuse.SecondTable] = 80,
             [Excuse.RemedyLacksWrites] = 60,
-            [Excuse.EmptyDirectories] = 45,
             [Excuse.SuccessorLacksWrites] = 20,
             [Excuse.TwoClusters] = 12,
-            [Excuse.ReturnedVolume] = 5,
             [Excuse.HolderInEachStore] = 3,
         },
         ["checklist"] = new()
@@ -33,17 +31,7 @@ internal static class UsualRates
             [Excuse.LostMajority] = 40,
             [Excuse.RemedyLacksWrites] = 35,
             [Excuse.SuccessorLacksWrites] = 15,
-            [Excuse.EmptyDirectories] = 5,
             [Excuse.SecondTable] = 4,
-        },
-        ["mounts"] = new()
-        {
-            [Excuse.ReturnedVolume] = 600,
-            [Excuse.SecondTable] = 360,
-            [Excuse.EmptyDirectories] = 240,
-            [Excuse.HolderInEachStore] = 60,
-            [Excuse.SuccessorLacksWrites] = 20,
-            [KnownLimit.VolumeAfterRecovery] = 40,
         },
         ["laptops"] = new()
         {

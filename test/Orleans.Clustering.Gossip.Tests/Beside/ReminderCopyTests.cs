@@ -140,7 +140,7 @@ public sealed class ReminderCopyTests : IAsyncDisposable
         options.Table.OperationTimeout = TimeSpan.FromMinutes(2);
     });
 
-    private static ISiloBuilder UseGossip(ISiloBuilder silo) => AddStore(silo).UseGossipReminders(static options => options.AcceptLoss = true);
+    private static ISiloBuilder UseGossip(ISiloBuilder silo) => AddStore(silo).UseGossipReminders().AcceptLoss();
 
     private static async Task RemindAsync(IHost silo, int first, int count)
     {

@@ -75,10 +75,9 @@ public sealed class ProviderSectionTests
     }
 
     [Fact]
-    public void Sections_set_the_options_of_reminders_storage_and_leases()
+    public void Sections_set_the_options_of_storage_and_leases()
     {
-        var builder =
-            Builder(("Orleans:Reminders:AcceptLoss", "true"), ("ORLEANS:GRAINSTORAGE:CARTS:SERIALIZERKEY", "own"), ("Orleans:Clustering:Leases", "true"));
+        var builder = Builder(("ORLEANS:GRAINSTORAGE:CARTS:SERIALIZERKEY", "own"), ("Orleans:Clustering:Leases", "true"));
         builder.Services.AddKeyedSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>("own");
         builder.UseOrleans(static silo => silo.UseGossipReminders().AddGossipGrainStorage("carts").AddGossipGrainStorage("others").UseGossipClustering());
         using var host = builder.Build();
@@ -87,7 +86,6 @@ public sealed class ProviderSectionTests
         var own = host.Services.GetRequiredKeyedService<IGrainStorageSerializer>("own");
         Assert.Same(own, storages.Get("carts").GrainStorageSerializer);
         Assert.NotSame(own, storages.Get("others").GrainStorageSerializer);
-        Assert.True(Options<GossipReminderOptions>(host).AcceptLoss);
         Assert.IsType<GossipLeaseProvider>(host.Services.GetRequiredService<ILeaseProvider>());
     }
 

@@ -68,7 +68,7 @@ public sealed class ReminderTests
     }
 
     private static void AddReminders(ISiloBuilder silo) =>
-        silo.UseGossipReminders(static options => options.AcceptLoss = true)
+        silo.UseGossipReminders().AcceptLoss()
             .Configure<ReminderOptions>(static options => options.MinimumReminderPeriod = AlarmGrain.Period);
 
     private static void Alone(GossipClusteringOptions options)

@@ -1,3 +1,4 @@
+using Gossip;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -47,7 +48,6 @@ public sealed class StoreOptionsTests
             ("ConnectionStrings:seeds", "127.0.0.1:1"));
 
         Assert.Equal(["127.0.0.1:1"], host.Services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.Seeds);
-        Assert.False(host.Services.GetRequiredService<IOptions<GossipReminderOptions>>().Value.AcceptLoss);
         Assert.IsType<GossipReminderTable>(host.Services.GetRequiredService<IReminderTable>());
         Assert.IsType<GossipGrainStorage>(host.Services.GetRequiredKeyedService<IGrainStorage>("PubSubStore"));
         Assert.Empty(log.Lines);
@@ -62,14 +62,15 @@ public sealed class StoreOptionsTests
     }
 
     [Theory]
-    [InlineData("Orleans:Reminders:AcceptLoss", "yes", true)]
+    [InlineData("Gossip:Table:AcceptLoss", "yes", true)]
     [InlineData("Orleans:Clustering:Table:DataDirectory", "/var/lib/app/table", true)]
     [InlineData("Orleans:Clustering:Table:Votes", "no", true)]
-    [InlineData("Orleans:Reminders:AcceptLoss", "no", false)]
+    [InlineData("Gossip:Table:AcceptLoss", "no", false)]
+    [InlineData("Orleans:Reminders:AcceptLoss", "yes", false)] // the setting of 0.12
     public void Reminders_need_a_data_directory_or_an_accepted_loss(string key, string value, bool isValid)
     {
         using var host = Host((Provider, "Gossip"), (Reminders, "Gossip"), (key, value));
-        var validator = host.Services.GetServices<IConfigurationValidator>().OfType<ReminderOptionsValidator>().Single();
+        var validator = host.Services.GetServices<IConfigurationValidator>().OfType<DirectoryDemand>().Single();
         var error = Record.Exception(validator.ValidateConfiguration);
         Assert.Equal(isValid, error is null);
         Assert.True(
@@ -80,29 +81,25 @@ public sealed class StoreOptionsTests
     }
 
     [Theory]
-    [InlineData("Orleans:Clustering:Table:Votes", "yes", 1)]
-    [InlineData("Orleans:Clustering:Table:Votes", "no", 0)]
-    [InlineData("Orleans:Clustering:Table:DataDirectory", "/var/lib/app/table", 0)]
-    public void Grain_storage_without_a_data_directory_warns_once(string key, string value, int warnings)
+    [InlineData("Orleans:Clustering:Table:Votes", "yes", false)]
+    [InlineData("Orleans:Clustering:Table:Votes", "no", true)]
+    [InlineData("Orleans:Clustering:Table:DataDirectory", "/var/lib/app/table", true)]
+    [InlineData("Orleans:Clustering:Table:AcceptLoss", "yes", true)]
+    [InlineData("Orleans:Clustering:AdvertiseAddress", "127.0.0.1", true)]
+    public void Grain_storage_beyond_loopback_needs_a_data_directory(string key, string value, bool isValid)
     {
-        using var log = new Warnings();
         using var host = Host(
-            silo => silo.AddGossipGrainStorage("carts").Services.AddSingleton<ILoggerProvider>(log),
+            static silo => silo.AddGossipGrainStorage("carts"),
             (Provider, "Gossip"),
-            ("Orleans:GrainStorage:PubSubStore:ProviderType", "Gossip"),
+            ("Orleans:Clustering:BindAddress", "0.0.0.0:11511"),
+            ("Orleans:Clustering:Table:InitialNodes", "3"),
+            ("Orleans:Clustering:EncryptionKeys:0", GossipKeys.Generate()),
             (key, value));
 
-        host.Services.GetServices<IConfigurationValidator>().OfType<GrainStorageDurabilityCheck>().Single().ValidateConfiguration();
+        var error = Record.Exception(host.Services.GetServices<IConfigurationValidator>().OfType<DirectoryDemand>().Single().ValidateConfiguration);
 
-        Assert.Equal(warnings, log.Lines.Count(static line => line.Contains("lost in a full restart", StringComparison.Ordinal)));
-    }
-
-    [Fact]
-    public void Value_that_cannot_be_read_is_refused()
-    {
-        using var host = Host((Provider, "Gossip"), (Reminders, "Gossip"), ("Orleans:Reminders:AcceptLoss", "perhaps"));
-        var error = Assert.Throws<OptionsValidationException>(() => host.Services.GetRequiredService<IOptions<GossipReminderOptions>>().Value);
-        Assert.Contains("Orleans:Reminders:AcceptLoss", error.Message, StringComparison.Ordinal);
+        Assert.Equal(isValid, error is null);
+        Assert.True(isValid || error!.Message.Contains("Gossip:Table:AcceptLoss", StringComparison.Ordinal));
     }
 
     [Fact]

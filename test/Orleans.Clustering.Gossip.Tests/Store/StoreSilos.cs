@@ -11,7 +11,7 @@ public sealed class StoreSilos : IAsyncLifetime
     private SiloCluster? _cluster;
 
     public static void AddTo(ISiloBuilder silo) =>
-        silo.UseGossipReminders(static options => options.AcceptLoss = true).AddGossipGrainStorage(Storage).UseGossipLeases();
+        silo.UseGossipReminders().AcceptLoss().AddGossipGrainStorage(Storage).UseGossipLeases();
 
     public async ValueTask InitializeAsync() => _cluster = await SiloCluster.StartAsync(3, AddTo);
 

@@ -18,7 +18,7 @@ internal static class MajorityCheck
         var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
         await SiloWait.UntilMembersAreKnownAsync(call, node);
         var status = await node.GetTableStatusAsync(call.Token);
-        Finding[] table = [Describe(TableVerb.Table, status, isRead: errors.Table is null), .. FindCrowdedZone(status)];
+        Finding[] table = [Describe(TableVerb.Table, status, isRead: errors.Table is null), .. CountMachines(status), .. FindCrowdedZone(status)];
         if (status.Coordination is not { } store)
         {
             return table;
@@ -27,6 +27,10 @@ internal static class MajorityCheck
         var shown = TableVerb.HaveSameTrouble(status, store) ? store with { Diagnosis = TableVerb.SameCause } : store;
         return [.. table, Describe(TableVerb.LockStore, shown, isRead: errors.LockStore is null)];
     }
+
+    public static IEnumerable<Finding> CountMachines(TableStatus status) => status.IsAvailable
+        ? [new("machines", TableVerb.CountMachinesThatMayFail(status) > 0 ? Verdict.Good : Verdict.Note, TableVerb.DescribeMachines(status))]
+        : [];
 
     /// <summary>An only voter cannot be spread.</summary>
     public static IEnumerable<Finding> FindCrowdedZone(TableStatus status) => status.Voters.GroupBy(static voter => voter.Zone, StringComparer.Ordinal)

@@ -13,6 +13,7 @@ internal static class BootstrapConditions
         { Parent.IsNone: true, Setup.ReplacesDamagedStorage: true } => BootstrapReason.OwnCopyDamaged,
         { Caller: not null } => BootstrapReason.Called,
         { Parent.IsNone: true, Setup.BootstrapObstacle: not null } => BootstrapReason.Obstacle,
+        { WaitingDisk: not null } => BootstrapReason.DiskWaits,
         { Unannounced: not null } => BootstrapReason.MemberUnannounced,
         _ => null,
     };

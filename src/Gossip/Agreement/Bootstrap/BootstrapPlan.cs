@@ -24,6 +24,9 @@ internal sealed record BootstrapPlan(BootstrapMode Mode, ImmutableArray<NodeEndp
     /// <summary>Whether the first voters are the other members. A tool's node is about to end, so it must never have the only copy.</summary>
     public bool IsForOthers { get; init; }
 
+    /// <summary>Whether the node creates no first register beside a member that leaves it to an operator, and has a data directory.</summary>
+    public bool YieldsToDisks { get; init; }
+
     /// <summary>For <see cref="BootstrapMode.Manual"/>: a new name for each recovery, so that earlier votes of the acceptor cannot block it.</summary>
     public string? SlotName { get; init; }
 }

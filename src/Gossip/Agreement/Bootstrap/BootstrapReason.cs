@@ -25,6 +25,7 @@ internal enum BootstrapReason
     OwnCopyDamaged,
     Called,
     Obstacle,
+    DiskWaits,
     MemberUnannounced,
 
     // SameInferredList

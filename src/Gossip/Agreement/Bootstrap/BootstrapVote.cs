@@ -121,18 +121,20 @@ internal sealed class BootstrapVote
         _enough.Update(now, isCounting && _assignment!.Present.Count >= RequiredCount);
     }
 
-    /// <summary>Chooses the first voters among the present bootstrap nodes, or as <see cref="BootstrapPlan.IsForOthers"/> says.</summary>
+    /// <summary>
+    /// Chooses the first voters among the present bootstrap nodes, or as <see cref="BootstrapPlan.IsForOthers"/> says. Only those with a disk vote, if any.
+    /// </summary>
     public ImmutableArray<AcceptorId> ChooseVoters(IReadOnlyCollection<AgreementPeer> peers)
     {
-        var notices = peers.Where(peer => peer.Notice is not null).ToDictionary(peer => peer.Id, peer => peer.Notice!);
+        var members = peers.Where(static peer => peer.Notice is not null).ToDictionary(static peer => peer.Id);
         var acceptors = _setup.Bootstrap.IsForOthers
             ? peers.Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true })
                 .Select(static peer => new AcceptorId(peer.Id, peer.Notice!.ReplicaId))
             : _assignment!.Present.Values;
-        var candidates = acceptors.Select(acceptor => notices.TryGetValue(acceptor.Node, out var notice)
-            ? new VoterCandidate(acceptor, notice.Zone, IsBootstrapNode: true, notice.IsDurable)
-            : new VoterCandidate(acceptor, _setup.Zone, IsBootstrapNode: true, _setup.IsDurable));
-        return VoterPolicy.ChooseFirst([.. candidates]) ?? [_setup.Acceptor];
+        var candidates = acceptors.Select(acceptor => members.TryGetValue(acceptor.Node, out var peer)
+            ? new VoterCandidate(acceptor, peer.Notice!.Zone, IsBootstrapNode: true, peer.Notice.IsDurable) { Endpoint = peer.Address }
+            : new VoterCandidate(acceptor, _setup.Zone, IsBootstrapNode: true, _setup.IsDurable) { Endpoint = _setup.Address });
+        return VoterPolicy.ChooseFirst([.. candidates], _setup.IsBeyondLoopback) ?? [_setup.Acceptor];
     }
 
     private int FindOwnSlot()

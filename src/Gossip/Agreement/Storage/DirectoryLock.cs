@@ -66,7 +66,7 @@ internal static class DirectoryLock
         inner);
 
     private static FileStream Open(string path, string name = Name) =>
-        new(Path.Combine(path, name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        PrivateFiles.Open(Path.Combine(path, name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
 
     private static bool IsLocked(IOException error) => LockedErrors.Contains(error.HResult);
 }

@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 /// </summary>
 internal static class DurableFile
 {
-    private const string TemporarySuffix = ".tmp";
+    public const string TemporarySuffix = ".tmp";
 
     /// <summary>Reads a file, or returns null when there is none. Other errors are thrown, because they may be temporary.</summary>
     public static byte[]? ReadIfExists(string file)
@@ -42,11 +42,11 @@ internal static class DurableFile
         var file = Path.Combine(path, name);
         var temporary = file + TemporarySuffix;
         bool canFlush;
-        using (var handle = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
+        using (var stream = PrivateFiles.Open(temporary, FileMode.Create, FileAccess.Write, FileShare.Read))
         {
-            RandomAccess.Write(handle, bytes, 0);
+            RandomAccess.Write(stream.SafeFileHandle, bytes, 0);
             beforeStep?.Invoke(DiskStep.FlushFile);
-            canFlush = DiskFlush.FlushFile(handle);
+            canFlush = DiskFlush.FlushFile(stream.SafeFileHandle);
         }
 
         File.Move(temporary, file, overwrite: true);
@@ -54,14 +54,26 @@ internal static class DurableFile
         return DiskFlush.FlushRename(file) && canFlush;
     }
 
-    /// <summary>Creates a directory and its missing parents, so that they survive a power failure.</summary>
-    public static void CreateDirectory(string path)
+    /// <summary>Creates a private directory and its missing parents, so that they survive a power failure. Others may use the parents too.</summary>
+    public static void CreateDirectory(string path) => CreateDirectory(path, isPrivate: true);
+
+    private static void CreateDirectory(string path, bool isPrivate)
     {
-        if (!Directory.Exists(path) && Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(path)) is { } parent)
+        if (Directory.Exists(path) || Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(path)) is not { } parent)
         {
-            CreateDirectory(parent);
-            Directory.CreateDirectory(path);
-            DiskFlush.FlushDirectory(parent);
+            return;
         }
+
+        CreateDirectory(parent, isPrivate: false);
+        if (isPrivate)
+        {
+            PrivateFiles.CreateDirectory(path, parent);
+        }
+        else
+        {
+            Directory.CreateDirectory(path);
+        }
+
+        DiskFlush.FlushDirectory(parent);
     }
 }

@@ -49,4 +49,7 @@ public enum TableStoreFailure
 
     /// <summary>The directory belongs to a cluster with another <see cref="GossipOptions.ClusterName"/> or <see cref="GossipOptions.ServiceId"/>.</summary>
     OfAnotherCluster = 7,
+
+    /// <summary>The directory is in memory, in a container's own layer or on an <c>emptyDir</c>. See <see cref="TableOptions.AcceptLoss"/>.</summary>
+    Volatile = 8,
 }

@@ -19,7 +19,7 @@ internal sealed class EarlierDeaths(AgreementContext context)
     private Instant _quorateAt = Instant.LongAgo;
     private bool _isQuorate;
 
-    /// <summary>The members that this node itself has seen die or leave. The same array is returned until they change.</summary>
+    /// <summary>The members that this node itself has seen die. The same array is returned until they change.</summary>
     public ImmutableArray<AcceptorId> Witnessed { get; private set; } = [];
 
     public void Update(Instant now)
@@ -47,17 +47,11 @@ internal sealed class EarlierDeaths(AgreementContext context)
     private bool IsReportedByOthers(AcceptorId gone) => context.Peers.Values.Any(other =>
         other is { IsPresent: true, Notice: { } notice } && notice.HistoryId == context.HistoryId && notice.GoneEarlier.Contains(gone));
 
+    private static bool MayBeLeftOut(AgreementPeer peer) => peer is { Presence: PeerPresence.Dead, Notice.IsDurable: false };
+
     private bool MayHaveBetterCopy(AgreementPeer peer)
     {
         var isOwnCopyCurrent = context.IsVoter || context.IsStandby;
-        return !isOwnCopyCurrent && (peer.Notice!.IsDurable || context.Configuration!.HasVoterOn(peer.Id));
+        return !isOwnCopyCurrent && context.Configuration!.HasVoterOn(peer.Id);
     }
-
-    /// <summary>A voter with a data directory is still awaited, because it may bring the last copy back.</summary>
-    private bool MayBeLeftOut(AgreementPeer peer) => peer switch
-    {
-        { IsPresent: true } or { Notice: null } => false,
-        { Notice.IsDurable: true } => context.Configuration?.Contains(AcceptorOf(peer)) == false,
-        _ => peer.Presence == PeerPresence.Dead,
-    };
 }

@@ -6,16 +6,12 @@ namespace Gossip.Agreement;
 internal sealed class LocalCopy(AgreementContext context)
 {
     private RegisterValue? _currentCopy;
-    private Position _offered = Position.None;
     private Instant _currentCopySince;
     private long _maxHeight;
     private ulong _lastSearchTag;
 
     /// <summary>The copy that <see cref="CopyRescue"/> has fetched from another member, or null.</summary>
     public RegisterCopy? Rescued { get; set; }
-
-    /// <summary>Whether this node has a copy that no search has seen.</summary>
-    public bool IsUnseen => _currentCopy is { } copy && copy.Position != _offered;
 
     /// <summary>Records a height (version number) of the state that a member has reported.</summary>
     public void OnHeight(long height) => _maxHeight = Math.Max(_maxHeight, height);
@@ -55,7 +51,6 @@ internal sealed class LocalCopy(AgreementContext context)
     private RegisterCopy DescribeCopy(Instant now, Guid incarnation, bool withValue)
     {
         var (held, ballot) = GetLatestCopy(incarnation);
-        _offered = held?.Position ?? _offered;
         var configuration = context.HistoryId.Incarnation == incarnation ? context.Configuration : held?.Configuration;
         var register = held?.GetRegisterId(default) ?? default;
 

@@ -15,7 +15,7 @@ internal sealed class LossEvidence(AgreementContext context)
     public QuorumLoss Assess(Instant now, Configuration voters)
     {
         var incarnation = context.HistoryId.Incarnation;
-        var loss = QuorumLoss.Assess(voters, incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.IsDamaged, context.Listing?.FindLost());
+        var loss = QuorumLoss.Assess(voters, incarnation, context.Setup.Acceptor, Ended.MarkAsLeft(), context.Listing?.FindLost());
         Earlier.Update(now);
 
         // The delay starts again while a member opens its storage. If that member is restarted meanwhile, it has the whole delay to return with its copy.

@@ -35,13 +35,11 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
         Guid incarnation,
         AcceptorId self,
         IReadOnlyDictionary<NodeId, AgreementPeer> peers,
-        bool isDamaged = false,
         Func<AcceptorId, bool>? isUnlisted = null)
     {
         ImmutableArray<AcceptorId> lost =
             [.. configuration.Acceptors.Where(voter => IsLost(voter, peer => peer.HasLost(voter, incarnation, configuration.Epoch)))];
-        var isProven = lost.Length >= configuration.Majority
-            && !isDamaged && !peers.Values.Any(static peer => peer is { IsPresent: true, Notice.IsDamaged: true });
+        var isProven = lost.Length >= configuration.Majority;
         var isSuspected = isProven || configuration.Acceptors.Count(voter => IsLost(voter, peer => peer.MayHaveLost(voter))) >= configuration.Majority;
         var holders = isProven ? peers.Values.Where(MayHaveCopy).ToList() : [];
         return new QuorumLoss(lost, isProven, isSuspected, [.. holders.Where(static peer => !peer.IsPresent)])

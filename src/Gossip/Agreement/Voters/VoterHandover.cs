@@ -6,7 +6,7 @@ namespace Gossip.Agreement;
 /// <remarks>
 /// A node without a vote, or whose vote no other node can take, stops once its copy is safe (<see cref="CopyRescue"/>). A voter with a data directory stops as
 /// a voter if a majority stays (<see cref="ShutdownQuorumCheck"/>). Any other voter asks to be replaced, and waits. If that would leave fewer than
-/// <see cref="AgreementSetup.MinVoters"/>, it stops as a voter too.
+/// <see cref="VoterSelection.GetMinVoters"/>, it stops as a voter too.
 /// </remarks>
 internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
 {
@@ -125,11 +125,11 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
         return _quorumCheck.Update(now, context.Client.Register, voters.Majority, others, context.Outbox.Requests);
     }
 
-    /// <summary>Whether the nodes that stay cannot form a majority of <see cref="AgreementSetup.MinVoters"/> voters without this one.</summary>
+    /// <summary>Whether the nodes that stay cannot form a majority of the minimum of voters without this one.</summary>
     private bool MustStayVoter(Instant now)
     {
         var voters = context.Configuration!;
-        var minimum = Math.Min(context.Setup.MinVoters, voters.Acceptors.Length);
+        var minimum = Math.Min(context.Selection.GetMinVoters(voters, context.Peers), voters.Acceptors.Length);
         if (minimum <= 1 || !context.IsVoter)
         {
             return false;
@@ -163,6 +163,7 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     private bool MayBeCandidate(Instant now, AgreementPeer peer) => peer switch
     {
         { IsPresent: false } => false,
+        { Notice.IsDurable: false } when context.Setup.IsDurable => false,
         { Notice: { } notice } => notice.OffersVote && !_quorumCheck.IsLeaving(new AcceptorId(peer.Id, notice.ReplicaId)),
         _ => now < _shutdownDeadline,
     };

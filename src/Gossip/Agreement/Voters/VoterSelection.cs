@@ -16,6 +16,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
     /// <summary>Whether the node is about to stop, and should be replaced as a voter.</summary>
     public bool IsLeaving { get; set; }
 
+    /// <inheritdoc cref="AgreementPeer.HasAnnouncedStop"/>
+    public bool HasAnnouncedStop { get; set; }
+
     /// <summary>Whether the storage of this node failed, so that it does not vote.</summary>
     public bool HasStorageFailed { get; set; }
 
@@ -26,7 +29,19 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
     public bool OffersVote => !HasWithdrawn && !HasStorageFailed && ListingState != ListingState.Barred;
 
-    private VoterRules Rules => new(SpreadsOverZones: setup.PreferredVoters is null, setup.MinVoters);
+    /// <summary>Gets the number of voters below which no stop reduces them. Nodes with disks keep their votes unless one of them stays.</summary>
+    public int GetMinVoters(Configuration voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    {
+        var staysWithDisk = setup.MayVoteOnDisk && !HasAnnouncedStop;
+        var doAllDisksStop = setup.IsBeyondLoopback && HasVoterOnDisk(voters, peers) && !staysWithDisk && !peers.Values.Any(static peer => peer.StaysWithDisk);
+        if (doAllDisksStop)
+        {
+            return VoterPolicy.ThreeVoters;
+        }
+
+        // An operator has gone below the minimum, on the way to one node.
+        return voters.Acceptors.Length < setup.MinVoters ? 1 : setup.MinVoters;
+    }
 
     /// <summary>Handles an acceptor whose node has restarted with a different replica id.</summary>
     public void OnLost(AcceptorId voter) => _health.SetLost(voter);
@@ -57,30 +72,61 @@ internal sealed class VoterSelection(AgreementSetup setup)
         }
 
         var states = _health.GetStates(configuration, now);
-        var remaining = Departures.CountRemaining(now, states, peers, HasWithdrawn ? default : setup.Acceptor.Node);
+        var self = HasWithdrawn ? default : setup.Acceptor.Node;
+        var onlyDisksVote = HasVoterOnDisk(configuration, peers) || answering.Exists(static candidate => candidate.IsDurable);
+        if (onlyDisksVote)
+        {
+            // A vote in memory would let a write be acknowledged on fewer disks.
+            candidates.RemoveAll(static candidate => !candidate.IsDurable);
+            answering.RemoveAll(static candidate => !candidate.IsDurable);
+            foreach (var voter in configuration.Acceptors.Where(voter => IsOnDisk(voter, peers) == false))
+            {
+                states[voter] = VoterState.Departed;
+            }
+
+            self = setup.IsDurable ? self : default;
+        }
+
+        var counted = onlyDisksVote ? peers.Where(static peer => peer.Value.Notice is not { IsDurable: false }).ToDictionary() : peers;
+        var remaining = Departures.CountRemaining(now, states, counted, self);
         if (preferred?.Acceptors.Length is { } size and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == size)
         {
             remaining = Math.Min(remaining ?? size, size); // the other register has seen a departure that this one may have missed
         }
 
-        foreach (var voter in configuration.Acceptors.Where(voter => states[voter] == VoterState.Departed && MayBeKept(now, voter, peers)))
+        var rules = new VoterRules(Spreads: setup.PreferredVoters is null, GetMinVoters(configuration, peers), onlyDisksVote && setup.IsBeyondLoopback);
+        foreach (var voter in configuration.Acceptors.Where(voter => states[voter] == VoterState.Departed && rules.MinVoters > 1 && MayReturn(now, voter, peers)))
         {
             states[voter] = VoterState.Stopped;
         }
 
-        if (VoterPolicy.Decide(configuration, states, answering, remaining, Rules) is { } next)
+        if (VoterPolicy.Decide(configuration, states, answering, remaining, rules) is { } next)
         {
             return next;
         }
 
         // With no other change to make, a candidate that did not answer is tried again. That is harmless, because writes go on during the attempt.
-        return answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining, Rules) : null;
+        return answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining, rules) : null;
     }
 
-    /// <summary>Whether <see cref="AgreementSetup.MinVoters"/> applies to a departed voter, which must be able to return and vote.</summary>
-    private bool MayBeKept(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    private bool HasVoterOnDisk(Configuration voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+        voters.Acceptors.Any(voter => IsOnDisk(voter, peers) == true);
+
+    /// <summary>Whether a voter's storage is a disk. Null if that is unknown, as after its node has restarted with other storage.</summary>
+    private bool? IsOnDisk(AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
     {
-        if (setup.MinVoters <= 1 || Departures.IsRemoved(voter.Node, now))
+        if (voter == setup.Acceptor)
+        {
+            return setup.IsDurable;
+        }
+
+        return peers.GetValueOrDefault(voter.Node)?.Notice is { } notice && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null;
+    }
+
+    /// <summary>Whether a minimum applies to a departed voter, which must be able to return and vote.</summary>
+    private bool MayReturn(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    {
+        if (Departures.IsRemoved(voter.Node, now) || IsOnDisk(voter, peers) == false)
         {
             return false;
         }
@@ -99,11 +145,11 @@ internal sealed class VoterSelection(AgreementSetup setup)
             .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
             .Where(peer => peer.Notice!.HistoryId.IsNone || peer.Notice.HistoryId.Incarnation == ownNotice.HistoryId.Incarnation)
             .Where(peer => IsEligible(peer.Id, peer.Notice!))
-            .Select(peer => CreateCandidate(peer.Id, peer.Notice!))
+            .Select(peer => CreateCandidate(peer.Id, peer.Notice!) with { Endpoint = peer.Address })
             .ToList();
         if (OffersVote && IsEligible(setup.Acceptor.Node, ownNotice))
         {
-            candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice));
+            candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice) with { Endpoint = setup.Address });
         }
 
         return candidates;

@@ -6,7 +6,8 @@ using Gossip.Transport;
 namespace Gossip.Discovery;
 
 /// <summary>
-/// Resolves SRV records and host names by querying DNS servers directly, because .NET has no API for SRV records. Answers are cached for their TTL.
+/// Resolves SRV records and host names by querying DNS servers directly, because .NET has no API for SRV records.
+/// Each lookup asks a server, because an old list of all nodes could start a second cluster.
 /// </summary>
 /// <remarks>
 /// The NuGet package DnsClient 1.8.0 cannot replace this class, because it fails two of this class's tests. First, it ignores search domains: it asks for
@@ -14,12 +15,11 @@ namespace Gossip.Discovery;
 /// <c>DnsXidMismatchException</c> before the real answer arrives. A datagram with the right id but the records of another name is accepted as the answer.
 /// </remarks>
 /// <param name="settings">Gets the servers and search domains. It is called for each lookup.</param>
-/// <param name="time">The clock for timeouts and TTLs.</param>
+/// <param name="time">The clock for timeouts.</param>
 /// <param name="randomSeed">The random seed for ordering SRV records of equal priority.</param>
 internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, ulong randomSeed)
 {
     private readonly Lock _gate = new();
-    private readonly DnsCache _cache = new();
     private readonly SeededRandom _random = new(randomSeed);
 
     /// <summary>Resolves an SRV name to its targets, in the order in which to try them.</summary>
@@ -106,27 +106,9 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
 
     private async Task<DnsResponse> QueryAsync(DnsQuestion question, DnsSettings currentSettings, CancellationToken cancellationToken)
     {
-        lock (_gate)
-        {
-            if (_cache.Find(question, time.GetInstant()) is { } cached)
-            {
-                return cached;
-            }
-        }
-
         var exchange = new DnsExchange(question, currentSettings, NextId);
         await DnsSocket.RunAsync(exchange, question, currentSettings.Timeout, time, cancellationToken).ConfigureAwait(false);
-        if (exchange.Response is not { } response)
-        {
-            return exchange.ErrorResponse ?? throw new LookupException($"no DNS server answered ({exchange.Problem})");
-        }
-
-        lock (_gate)
-        {
-            _cache.Add(response, time.GetInstant());
-        }
-
-        return response;
+        return exchange.Response ?? exchange.ErrorResponse ?? throw new LookupException($"no DNS server answered ({exchange.Problem})");
     }
 
     private static string Describe(DnsType type) => type == DnsType.Srv ? "SRV" : "address";

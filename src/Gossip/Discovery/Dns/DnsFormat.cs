@@ -16,7 +16,6 @@ internal static class DnsFormat
     private const int QuestionTailSize = 4;
     private const int RecordTailSize = 10;
     private const int SrvFixedSize = 6;
-    private const int SoaNumbersSize = 20;
     private const ushort ClassInternet = 1;
     private const ushort FlagResponse = 0x8000;
     private const ushort FlagTruncated = 0x0200;
@@ -83,21 +82,20 @@ internal static class DnsFormat
         var authorities = BinaryPrimitives.ReadUInt16BigEndian(message[8..]);
         var additional = BinaryPrimitives.ReadUInt16BigEndian(message[10..]);
         if (answers + authorities + additional > MaxRecords
-            || !TryReadRecords(message, ref position, answers, out var answerRecords, out _)
-            || !TryReadRecords(message, ref position, authorities, out _, out var negativeTtl)
-            || !TryReadRecords(message, ref position, additional, out var additionalRecords, out _))
+            || !TryReadRecords(message, ref position, answers, out var answerRecords)
+            || !TryReadRecords(message, ref position, authorities, out _)
+            || !TryReadRecords(message, ref position, additional, out var additionalRecords))
         {
             return false;
         }
 
-        response = head with { Answers = answerRecords, Additional = additionalRecords, NegativeTtl = negativeTtl };
+        response = head with { Answers = answerRecords, Additional = additionalRecords };
         return true;
     }
 
-    private static bool TryReadRecords(ReadOnlySpan<byte> message, ref int position, int count, out List<DnsRecord> records, out uint? negativeTtl)
+    private static bool TryReadRecords(ReadOnlySpan<byte> message, ref int position, int count, out List<DnsRecord> records)
     {
         records = [];
-        negativeTtl = null;
         for (var i = 0; i < count; i++)
         {
             if (!DnsName.TryRead(message, ref position, out var name) || message.Length - position < RecordTailSize)
@@ -108,7 +106,6 @@ internal static class DnsFormat
             var tail = message[position..];
             var type = (DnsType)BinaryPrimitives.ReadUInt16BigEndian(tail);
             var isInternet = BinaryPrimitives.ReadUInt16BigEndian(tail[2..]) == ClassInternet;
-            var ttl = ReadTtl(tail[4..]);
             var size = BinaryPrimitives.ReadUInt16BigEndian(tail[8..]);
             position += RecordTailSize;
             if (message.Length - position < size)
@@ -121,16 +118,7 @@ internal static class DnsFormat
             {
                 position = end; // not an answer to any question of this client
             }
-            else if (type == DnsType.Soa)
-            {
-                if (!TryReadSoa(message[..end], ref position, ttl, out var minimum))
-                {
-                    return false;
-                }
-
-                negativeTtl = minimum;
-            }
-            else if (!TryReadData(message[..end], ref position, new DnsRecord(name, type, ttl), out var record))
+            else if (!TryReadData(message[..end], ref position, new DnsRecord(name, type), out var record))
             {
                 return false;
             }
@@ -193,20 +181,4 @@ internal static class DnsFormat
         Priority: BinaryPrimitives.ReadUInt16BigEndian(data),
         Weight: BinaryPrimitives.ReadUInt16BigEndian(data[2..]),
         Port: BinaryPrimitives.ReadUInt16BigEndian(data[4..]));
-
-    private static bool TryReadSoa(ReadOnlySpan<byte> message, ref int position, uint ttl, out uint negativeTtl)
-    {
-        negativeTtl = 0;
-        if (!DnsName.TryRead(message, ref position, out _) || !DnsName.TryRead(message, ref position, out _) || message.Length - position != SoaNumbersSize)
-        {
-            return false;
-        }
-
-        negativeTtl = Math.Min(ttl, ReadTtl(message[^4..]));
-        position = message.Length;
-        return true;
-    }
-
-    /// <summary>Reads a TTL. A value with the highest bit set counts as 0 (RFC 2181 §8).</summary>
-    private static uint ReadTtl(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt32BigEndian(bytes) is var ttl && ttl <= int.MaxValue ? ttl : 0;
 }

@@ -8,7 +8,6 @@ internal enum DnsType : ushort
     None = 0,
     A = 1,
     Cname = 5,
-    Soa = 6,
     Aaaa = 28,
     Srv = 33,
 }
@@ -31,7 +30,7 @@ internal readonly record struct DnsQuestion(string Name, DnsType Type);
 internal readonly record struct DnsService(ushort Priority, ushort Weight, ushort Port);
 
 /// <summary>A resource record. <see cref="Target"/> is set for CNAME and SRV records, and <see cref="Address"/> for A and AAAA records.</summary>
-internal sealed record DnsRecord(string Name, DnsType Type, uint Ttl)
+internal sealed record DnsRecord(string Name, DnsType Type)
 {
     public IPAddress? Address { get; init; }
 
@@ -47,9 +46,4 @@ internal sealed record DnsResponse(ushort Id, DnsQuestion Question, DnsCode Code
 
     /// <summary>The records of the additional section, usually the addresses of SRV targets.</summary>
     public IReadOnlyList<DnsRecord> Additional { get; init; } = [];
-
-    /// <summary>
-    /// The time in seconds for which a negative answer ("does not exist") may be cached (RFC 2308 §5). Null when the server does not give one.
-    /// </summary>
-    public uint? NegativeTtl { get; init; }
 }

@@ -33,8 +33,9 @@ internal sealed class AddressRule(GossipOptions options, MachineAddresses machin
     private InterfaceAddress? LowestInterface => machine.Interfaces.Where(static each => each.Address.AddressFamily == AddressFamily.InterNetwork)
         .MinBy(static each => Convert.ToHexString(each.Address.GetAddressBytes()), StringComparer.Ordinal);
 
-    /// <summary>Whether the seeds are the bootstrap nodes. They create the table only if they advertise their listed addresses.</summary>
-    private bool SeedsCreateTable => options is { SeedsListAllNodes: false, Table: { Votes: true, Founding: TableFounding.Seeds, InitialNodes: 0 } };
+    /// <summary>Whether the seeds are the first voters, which must advertise their listed addresses. It does not matter who creates their table.</summary>
+    private bool SeedsCreateTable =>
+        options is { SeedsListAllNodes: false, Table: { Votes: true, Founding: TableFounding.Default or TableFounding.Seeds, InitialNodes: 0 } };
 
     public static bool AppliesTo(GossipOptions options) =>
         options.AdvertiseAddress is null && BindOf(options) is { } bind && MachineAddresses.IsUnspecified(bind);

@@ -57,10 +57,27 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
         }
 
         var root = Path.GetFullPath(path);
+        if (options is { Table: { Votes: true, AcceptLoss: false }, Machine: null } && options.IsBeyondLoopback())
+        {
+            VolatileMounts.Refuse(root);
+        }
+
+        var hasComment = TextValue.HasComment(path);
+        if (hasComment && !Directory.Exists(root))
+        {
+            throw CreateCommentError(path);
+        }
+
         var turn = await ReplicaDirectory.TakeTurnAsync(root, time, cancellationToken).ConfigureAwait(false);
         try
         {
             var existing = await SharingViolation.RetryAsync(() => ReplicaDirectory.List(root), time, cancellationToken).ConfigureAwait(false);
+            if (hasComment && !existing.Exists(static directory => directory.HasTable))
+            {
+                throw CreateCommentError(path);
+            }
+
+            PrivateFiles.Protect(root);
             var own = DirectoryRule.Choose(options, root, existing);
             existing.Remove(own);
             return new NodeDirectory(options, root, own, existing, turn);
@@ -99,15 +116,17 @@ internal sealed class NodeDirectory(GossipOptions options, string root, ReplicaD
             AgreementLog.ClusterRenamed(node.Logger, own.Path, previous, options.ClusterName);
         }
 
-        if (options is { Network: null, Machine: null })
-        {
-            VolatileMounts.Warn(node.Logger, own.Path);
-        }
-
         return new ReplicaKeeper(node, this, table.Agreement, note, takesPart, knowsLockStore);
     }
 
     public void Dispose() => turn.Dispose();
+
+    /// <summary>The path is not corrected, because a running cluster may have its data there.</summary>
+    private static GossipOptionsException CreateCommentError(string path) => new(
+    [
+        $"Table.DataDirectory is '{UntrustedText.Clean(path, UntrustedText.MaxQuoted)}', including the part from '#' on. "
+        + "The data would be stored beside your volume. Move the comment to a line of its own.",
+    ]);
 
     private static bool CreatesTableAlone(AgreementSetup setup) => setup.BootstrapObstacle is null && setup.Bootstrap.Mode != BootstrapMode.Developer
         && new BootstrapVote(setup) is { OwnIndex: 0, List.Entries.Length: 1 };

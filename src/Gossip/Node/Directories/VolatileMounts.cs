@@ -1,28 +1,22 @@
-using Microsoft.Extensions.Logging;
-
 namespace Gossip.Node;
 
-/// <summary>Detects a data directory that is deleted with its container or pod.</summary>
-internal static partial class VolatileMounts
+/// <summary>Refuses a data directory that ends with its container, its pod or a reboot. Only Linux shows that.</summary>
+internal static class VolatileMounts
 {
-    /// <summary>Logs a warning if the process runs in a Linux container whose mounts show that the directory is volatile.</summary>
-    public static void Warn(ILogger logger, string directory)
+    /// <exception cref="TableStoreException">The mounts show that the directory will not last.</exception>
+    public static void Refuse(string directory)
     {
-        try
+        if (OperatingSystem.IsLinux() && FindStorage(directory) is { } storage)
         {
-            if (IsInContainer() && !HasLink(new DirectoryInfo(directory)) && Describe(File.ReadAllText("/proc/self/mountinfo"), directory) is { } storage)
-            {
-                LogVolatile(logger, directory, storage);
-            }
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // A sandbox may hide the mounts, and the node works without this warning.
+            throw new TableStoreException(
+                TableStoreFailure.Volatile,
+                $"The data directory '{directory}' is on {storage}, so its data would not last. Mount a persistent volume there, or correct "
+                + "Table.DataDirectory. If the data may be lost, set Table.AcceptLoss.");
         }
     }
 
     /// <summary>Names the volatile storage of a full path, or returns null. The format of the mounts is that of proc_pid_mountinfo(5).</summary>
-    public static string? Describe(string mountInfo, string directory)
+    public static string? Describe(string mountInfo, string directory, bool isInContainer)
     {
         var path = directory + "/";
         var longest = 0;
@@ -42,7 +36,7 @@ internal static partial class VolatileMounts
                 {
                     _ when root.Contains("/kubernetes.io~empty-dir/", StringComparison.Ordinal) => "an emptyDir volume",
                     "tmpfs" or "ramfs" => "a file system in memory",
-                    "overlay" or "fuse.fuse-overlayfs" when point is "/" => "the container's writable layer",
+                    "overlay" or "fuse.fuse-overlayfs" when point is "/" && isInContainer => "the container's writable layer",
                     _ => null,
                 };
             }
@@ -51,21 +45,39 @@ internal static partial class VolatileMounts
         return storage;
     }
 
-    private static bool IsInContainer() => OperatingSystem.IsLinux()
-        && (Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") is "true" or "1"
-            || Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not null);
+    private static string? FindStorage(string directory)
+    {
+        try
+        {
+            return Describe(File.ReadAllText("/proc/self/mountinfo"), FollowLinks(new DirectoryInfo(directory)), IsInContainer());
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null; // a sandbox may hide the mounts
+        }
+    }
 
-    /// <summary>Whether the path contains a symbolic link, which may lead to another mount.</summary>
-    private static bool HasLink(DirectoryInfo? directory) => directory is not null && (directory.LinkTarget is not null || HasLink(directory.Parent));
+    /// <summary>Outside a container, an overlay at the root can be a device's lasting file system. Docker and Podman create these files.</summary>
+    private static bool IsInContainer() => Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") is "true" or "1"
+        || Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not null
+        || File.Exists("/.dockerenv")
+        || File.Exists("/run/.containerenv");
+
+    /// <summary>Gets the path without symbolic links, any of which may lead to another mount.</summary>
+    private static string FollowLinks(DirectoryInfo directory)
+    {
+        if (directory.Parent is not { } parent)
+        {
+            return directory.FullName;
+        }
+
+        var entry = new DirectoryInfo(Path.Combine(FollowLinks(parent), directory.Name));
+        return entry.LinkTarget is null ? entry.FullName : FollowLinks(new DirectoryInfo(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName));
+    }
 
     private static string Unescape(string field) => field
         .Replace(@"\040", " ", StringComparison.Ordinal)
         .Replace(@"\011", "\t", StringComparison.Ordinal)
         .Replace(@"\012", "\n", StringComparison.Ordinal)
         .Replace(@"\134", @"\", StringComparison.Ordinal);
-
-    [LoggerMessage(110, LogLevel.Warning,
-        "The data directory {Directory} is on {Storage}, which is deleted with its container or pod. The store, with any reminders, grain state and keys, "
-            + "is lost when all instances are removed. To keep it, mount a persistent volume at Table.DataDirectory.")]
-    private static partial void LogVolatile(ILogger logger, string directory, string storage);
 }

@@ -49,7 +49,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         CheckTagsAndMetadata(options, failures);
         CheckOption<ArgumentException>(nameof(options.Messaging), () => NotNull(options.Messaging).Validate(), failures);
         CheckOption<ArgumentException>(nameof(options.Streaming), () => NotNull(options.Streaming).Checked(), failures);
-        TableOptionsCheck.Check(options, ListensOnLoopbackOnly(options), failures);
+        TableOptionsCheck.Check(options, LoopbackRule.ListensOnLoopbackOnly(options), failures);
         Require(options.MaxDatagramSize is >= MinDatagramSize and <= MaxDatagramSize, failures,
             $"{nameof(options.MaxDatagramSize)} is {options.MaxDatagramSize}: choose {MinDatagramSize} to {MaxDatagramSize} bytes.");
         Require(options.MaxMembers is >= MinMembers and <= MaxMembers, failures,
@@ -154,7 +154,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
                 + $"set {nameof(options.BindAddress)} to 0.0.0.0:{GossipAddress.DefaultPort}.");
         }
 
-        var listensOnLoopback = !options.Client && !options.WebOnly && IsLoopback(bind);
+        var listensOnLoopback = !options.Client && !options.WebOnly && LoopbackRule.IsLoopback(bind);
         var lastRemoteSeed = options.Seeds.LastOrDefault(IsRemote);
         foreach (var seed in options.Seeds)
         {
@@ -186,7 +186,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
                 + $"give an IP address, and a port if it is not {DnsSettings.Port}, as in 10.0.0.2, 10.0.0.2:8600 or [2001:db8::2]:53.");
         }
 
-        var isExposed = !options.Client && !IsLoopback(bind);
+        var isExposed = !options.Client && !LoopbackRule.IsLoopback(bind);
         var isProtected = options.EncryptionKeys.Count > 0 || options.Tls is { RequireClientCertificate: true };
         Require(!isExposed || isProtected || options.AllowPlaintext, failures,
             $"{nameof(options.BindAddress)} '{options.BindAddress}' can be reached from other machines, "
@@ -221,28 +221,6 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             return null;
         }
     }
-
-    private static bool ListensOnLoopbackOnly(GossipOptions options)
-    {
-        try
-        {
-            return (options.Web?.Address is not { } web || !WebAddress.TryParse(web, out var address, out _) || address.Uri.IsLoopback)
-                && IsLoopback(options.BindAddress is { } text ? GossipAddress.ParseBind(text) : null);
-        }
-        catch (GossipAddressException)
-        {
-            return true; // already reported
-        }
-    }
-
-    /// <summary>
-    /// Whether a node binds to loopback, which is the default. A host name other than localhost may resolve to any address, so it does not count.
-    /// </summary>
-    private static bool IsLoopback(GossipAddress? bind) => bind switch
-    {
-        null or { Host: "localhost" } => true,
-        _ => IPAddress.TryParse(bind.Host, out var ip) && IPAddress.IsLoopback(ip),
-    };
 
     private static void CheckTagsAndMetadata(GossipOptions options, List<string> failures)
     {

@@ -30,16 +30,25 @@ internal static class OptionWarnings
             {
                 GossipLog.VariableKept(logger, option, UntrustedText.Clean(text, UntrustedText.MaxQuoted), variable);
             }
+
+            // A value that only begins with '#' is more often a colour or a channel.
+            if (TextValue.HasComment(text?.TrimStart('#')))
+            {
+                GossipLog.CommentKept(logger, option, UntrustedText.Clean(text, UntrustedText.MaxQuoted));
+            }
         }
     }
 
-    /// <summary>Gets the free-text options. Validation does not refuse an unexpanded variable in them, so they need a warning.</summary>
+    /// <summary>Gets the free-text options. Validation does not refuse an unexpanded variable or a comment in them, so they need a warning.</summary>
     private static IEnumerable<(string Option, string? Text)> GetTextOptions(GossipOptions options) =>
     [
         (nameof(options.ClusterName), options.ClusterName),
         (nameof(options.ServiceId), options.ServiceId),
         (nameof(options.ApplicationName), options.ApplicationName),
         (nameof(options.ApplicationVersion), options.ApplicationVersion),
+        (nameof(options.NodeId), options.NodeId),
+        ($"{nameof(options.Tls)}.{nameof(options.Tls.PeerName)}", options.Tls?.PeerName),
+        ($"{nameof(options.Table)}.{nameof(TableOptions.DataDirectory)}", options.Table?.DataDirectory),
         (nameof(options.SeedsFile), options.SeedsFile),
         ($"{nameof(options.Table)}.{nameof(TableOptions.Zone)}", options.Table?.Zone),
         .. options.Tags.Select(static tag => (nameof(options.Tags), (string?)tag)),

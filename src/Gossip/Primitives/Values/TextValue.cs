@@ -49,6 +49,10 @@ internal static partial class TextValue
     /// </summary>
     public static string? FindVariable(string? text) => text is not null && VariablePattern().Match(text) is { Success: true } match ? match.Value : null;
 
+    /// <summary>Whether a text seems to end with a comment. The environment files of Docker and systemd keep one as a part of the value.</summary>
+    public static bool HasComment(string? text) =>
+        text is not null && (text.StartsWith('#') || text.Contains(" #", StringComparison.Ordinal) || text.Contains("\t#", StringComparison.Ordinal));
+
     /// <summary>Splits a value into the entries of a list.</summary>
     /// <param name="text">The value.</param>
     /// <param name="commasOnly">Whether only commas separate entries, as with tags, which may contain any other character.</param>

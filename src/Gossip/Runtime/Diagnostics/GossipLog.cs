@@ -125,6 +125,13 @@ internal static partial class GossipLog
     public static partial void VariableKept(ILogger logger, string option, string text, string variable);
 
     [LoggerMessage(
+        124,
+        LogLevel.Warning,
+        "{Option} is '{Text}', including the part from '#' on. If that is meant as a comment, move it to a line of its own. "
+            + "That changes the value, so data and names that use it must move too.")]
+    public static partial void CommentKept(ILogger logger, string option, string text);
+
+    [LoggerMessage(
         31,
         LogLevel.Warning,
         "The node advertises {Address}, but listens only on loopback, because BindAddress is not set. "

@@ -14,5 +14,12 @@ internal sealed class CleanupRule(DateTimeOffset cutoff, Func<TableRow, DateTime
     public ImmutableArray<(string Key, long Stamp)> SelectRows(TableSnapshot table) =>
         [.. table.Rows.Where(IsDefunct).Select(row => (row.Key, row.Stamp))];
 
-    private bool IsDefunct(TableRow row) => (row.IsTerminal || scope == TableCleanupScope.All) && _getLastSignOfLife(row) < cutoff;
+    private bool IsDefunct(TableRow row) => IsInScope(row) && _getLastSignOfLife(row) < cutoff;
+
+    private bool IsInScope(TableRow row) => scope switch
+    {
+        TableCleanupScope.AllWithSilos => true,
+        TableCleanupScope.All => row.IsTerminal || !LibraryRows.Contains(row.Key, row.Value.Span),
+        _ => row.IsTerminal,
+    };
 }

@@ -90,6 +90,9 @@ internal static class TableLimits
     /// </summary>
     public const int MaxBytes = 3 * 1024 * 1024;
 
+    /// <summary>The size up to which the application's rows may grow the table. The rest has room for two thousand further silos, dead or alive.</summary>
+    public const int MaxApplicationBytes = MaxBytes - (512 * 1024);
+
     /// <summary>The fixed number of bytes counted for a row, in addition to its key and its value.</summary>
     public const int RowOverhead = 16;
 }

@@ -49,12 +49,12 @@ public sealed class DnsAnswerTests
 
     [Fact]
     public void Root_target_means_that_the_service_does_not_exist() =>
-        Assert.Empty(DnsAnswer.OrderByPriorityAndWeight([new DnsRecord("x", DnsType.Srv, 1) { Target = "" }], static _ => 0));
+        Assert.Empty(DnsAnswer.OrderByPriorityAndWeight([new DnsRecord("x", DnsType.Srv) { Target = "" }], static _ => 0));
 
-    private static DnsRecord Alias(string name, string target) => new(name, DnsType.Cname, 60) { Target = target };
+    private static DnsRecord Alias(string name, string target) => new(name, DnsType.Cname) { Target = target };
 
     private static DnsRecord Service(string name, ushort priority, ushort weight) =>
-        new(name, DnsType.Srv, 60) { Target = "t", Service = new DnsService(priority, weight, 1) };
+        new(name, DnsType.Srv) { Target = "t", Service = new DnsService(priority, weight, 1) };
 
     private static (string, int) Follow(params DnsRecord[] answers)
     {

@@ -16,7 +16,7 @@ public sealed class DnsClientTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Service_lookup_returns_targets_by_priority_and_is_cached()
+    public async Task Service_lookup_returns_targets_by_priority_and_asks_each_time()
     {
         await using var server = new FakeDns((query, _) => [DnsBytes.Reply(
             query,
@@ -36,10 +36,7 @@ public sealed class DnsClientTests
             Assert.Equal(["one.example:7001 10.0.0.1 2001:db8::1", "two.example:7002 "], targets.Select(Text));
         }
 
-        Assert.Equal((Service, DnsBytes.Srv, false), server.Asked.Select(asked => (asked.Name, asked.Type, asked.OverTcp)).Single());
-        clock.Advance(TimeSpan.FromSeconds(30));
-        _ = await client.FindServiceAsync(Service, Token).InTime();
-        Assert.Equal(2, server.Asked.Count);
+        Assert.Equal(Enumerable.Repeat((Service, DnsBytes.Srv, false), 3), server.Asked.Select(asked => (asked.Name, asked.Type, asked.OverTcp)));
     }
 
     [Fact]

@@ -59,11 +59,9 @@ public sealed class DnsFormatTests
         Assert.Equal(new DnsQuestion("_gossip._tcp.example", DnsType.Srv), response.Question);
         Assert.Equal(DnsCode.NoError, response.Code);
         var record = Assert.Single(response.Answers);
-        Assert.Equal(("_gossip._tcp.example", "n.example", 30u), (record.Name, record.Target, record.Ttl));
+        Assert.Equal(("_gossip._tcp.example", "n.example"), (record.Name, record.Target));
         Assert.Equal(new DnsService(1, 2, 7000), record.Service);
-        Assert.Equal(20u, response.NegativeTtl);
         Assert.Equal(["10.0.0.1", "2001:db8::1"], response.Additional.Select(beside => beside.Address!.ToString()));
-        Assert.Equal(0u, response.Additional[1].Ttl);
     }
 
     [Fact]

@@ -249,7 +249,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
             Assert.Contains("is still opening the store", refusal.Message, StringComparison.Ordinal);
         }
 
-        await AcknowledgeAsync("a", "b", "c");
+        await _cluster.UntilHealthyAsync();
         Assert.Equal(6, await _cluster.CountAsync("a"));
     }
 
@@ -264,24 +264,13 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         Assert.Equal(6, await _cluster.CountAsync("c"));
 
         await StartAsync("a");
-        await AcknowledgeAsync("a");
+        await _cluster.UntilHealthyAsync();
         await _cluster.UntilAsync(() => Directory.GetFiles(PathOf("a", Store), "*.backup").Length > 0, cancellationToken: Token);
         await _cluster.UntilAsync(() => Directory.GetFiles(PathOf("a"), "superseded-*.json").Length > 0, cancellationToken: Token);
 
         using var backup = new MemoryStream(await File.ReadAllBytesAsync(Directory.GetFiles(PathOf("a", Store), "*.backup")[0], Token));
         await _cluster.RunAsync(_cluster["c"].Store.ImportAsync(backup, new ImportOptions { Overwrite = true }, Token), Token);
         Assert.Equal(10, await _cluster.CountAsync("c"));
-    }
-
-    private async Task AcknowledgeAsync(params string[] degraded)
-    {
-        foreach (var name in degraded)
-        {
-            await _cluster.UntilHealthAsync(name, HealthStatus.Degraded, "may lack writes");
-        }
-
-        await _cluster.RunAsync(_cluster["c"].AcknowledgeRecoveryAsync(Token), Token);
-        await _cluster.UntilHealthyAsync();
     }
 
     /// <summary>Changes a file. The action gets its bytes, and their number without the zeros at the end.</summary>

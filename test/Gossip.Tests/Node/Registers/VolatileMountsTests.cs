@@ -30,12 +30,19 @@ public sealed class VolatileMountsTests
     [InlineData(@"/a\040", InMemory)]
     [InlineData("/twice", null)]
     [InlineData("/host", null)]
-    public void Longest_mount_point_decides(string directory, string? expected) => Assert.Equal(expected, VolatileMounts.Describe(Mounts, directory));
+    public void Longest_mount_point_decides(string directory, string? expected) =>
+        Assert.Equal(expected, VolatileMounts.Describe(Mounts, directory, isInContainer: true));
+
+    [Theory]
+    [InlineData("/database", null)]
+    [InlineData("/my - data/gossip", InMemory)]
+    public void Outside_a_container_only_memory_does_not_last(string directory, string? expected) =>
+        Assert.Equal(expected, VolatileMounts.Describe(Mounts, directory, isInContainer: false));
 
     [Theory]
     [InlineData("")]
     [InlineData("1 2 - tmpfs")]
     [InlineData("1 2 0:1 / / rw")]
     [InlineData("1 2 0:1 / / rw - ")]
-    public void Malformed_line_is_ignored(string line) => Assert.Null(VolatileMounts.Describe(line, "/data"));
+    public void Malformed_line_is_ignored(string line) => Assert.Null(VolatileMounts.Describe(line, "/data", isInContainer: true));
 }

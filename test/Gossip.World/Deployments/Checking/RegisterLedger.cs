@@ -14,6 +14,9 @@ internal sealed class RegisterLedger
     /// <summary>How long a node must have been running and reachable before the others have to count with it.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long the voters get to notice a node that can vote again.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(15);
+
     private readonly NodeWorld _world;
     private readonly Faults _faults;
     private readonly PlatformList _list;
@@ -21,6 +24,8 @@ internal sealed class RegisterLedger
     private readonly Dictionary<Guid, RegisterRecord> _registers = [];
     private readonly Dictionary<(object Medium, Guid Register), RegisterValue> _copies = [];
     private readonly List<(TimeSpan At, RegisterValue Copy)> _copiesAtStops = [];
+    private readonly HashSet<AcceptorId> _onDisks = [];
+    private readonly HashSet<AcceptorId> _inMemory = [];
     private int _minVoters;
 
     public RegisterLedger(NodeWorld world, Faults faults, PlatformList list)
@@ -48,9 +53,7 @@ internal sealed class RegisterLedger
 
     public bool HasDamagedTable { get; private set; }
 
-    /// <summary>
-    /// Whether all members have <see cref="TableFounding.Never"/>, and no operator recovers the cluster. No register may then replace another.
-    /// </summary>
+    /// <summary>Whether all members have directories, and no operator recovers the cluster. No register may then replace another.</summary>
     public bool IsProtected { get; set; }
 
     /// <summary>Whether an operator has begun to repair the cluster.</summary>
@@ -79,15 +82,6 @@ internal sealed class RegisterLedger
     /// <summary>Demands that no register gets fewer voters until an operator acts. A lost majority is then always one of that many voters.</summary>
     public void KeepVoters(int minimum) => _minVoters = minimum;
 
-    public void OnVolumeReturned(TimeSpan unmountedAt)
-    {
-        if (_registers.Values.Any(register => register.CreatedAt >= unmountedAt))
-        {
-            AllowSplit(true, Excuse.ReturnedVolume);
-            _world.Causes.Add(KnownLimit.VolumeAfterRecovery);
-        }
-    }
-
     public void Observe()
     {
         foreach (var stopped in _replicas.Where(
@@ -106,6 +100,7 @@ internal sealed class RegisterLedger
 
             if (!ReferenceEquals(voters, replica.Voters))
             {
+                (replica.Process.Disk is null ? _inMemory : _onDisks).Add(engine.Acceptor.Self);
                 (replica.Voters, replica.KnownSince) = (voters, replica.KnownSince ?? _world.Time.Now);
                 var register = _registers.GetValueOrDefault(engine.HistoryId.Incarnation) ?? OnCreated(replica, engine.HistoryId, voters);
                 OnVoters(register, voters);
@@ -130,8 +125,31 @@ internal sealed class RegisterLedger
             throw new ViolationException("min-voters", $"the voters shrink from {register.Voters} to {voters}");
         }
 
+        if (register.Voters.Acceptors.Any(_onDisks.Contains) && voters.Acceptors.Except(register.Voters.Acceptors).Any(_inMemory.Contains))
+        {
+            throw new ViolationException("two-disks", $"a vote moves from a disk into memory, from {register.Voters} to {voters}");
+        }
+
+        if (register.IsTable && voters.Acceptors.Length == 1 && !HasOperator && !_world.Network.IsLaptop && CountSettledDisks() >= 2)
+        {
+            throw new ViolationException("two-disks", $"the voters shrink to {voters}, although two nodes with directories run");
+        }
+
         register.ChangeVoters(voters, _world.Time.Now);
     }
+
+    /// <summary>Counts the processes that have long been able to vote on a disk. Faults may have hidden any of them from the coordinator.</summary>
+    private int CountSettledDisks()
+    {
+        var since = _world.Time.Now - Settling;
+        return _faults.CountSince(since, FaultKinds.Separating) > 0 ? 0 : _replicas.Count(
+            replica => replica is { IsTable: true, Process: { IsRunning: true, Disk: not null }, Engine.Notice.OffersVote: true } && replica.KnownSince < since);
+    }
+
+    /// <summary>Finds a running process that may vote on a disk, and that a node has had time to hear of.</summary>
+    private NodeProcess? FindDiskKnownTo(Replica replica) => _world.Processes.Find(
+        process => process is { IsRunning: true, Disk: not null, Node.Options.Table.Votes: true }
+            && (process == replica.Process || (process.RunningSince < _world.Time.Now - Margin && replica.Process.Node.View.Find(process.Node.Id) is not null)));
 
     private bool HasMajority(RegisterRecord register) => register.Voters.Majority <= _replicas.Count(
         replica => replica.IsTable == register.IsTable && replica.Engine is { } engine && register.Voters.Contains(engine.Acceptor.Self));
@@ -144,7 +162,14 @@ internal sealed class RegisterLedger
     {
         if (IsProtected)
         {
-            throw new ViolationException("never", $"{creator.Process} has a new {creator.Kind} in spite of Founding = Never");
+            throw new ViolationException("never", $"{creator.Process} has a new {creator.Kind} without an operator, although all members have directories");
+        }
+
+        var mayBeginAnew = _world.Network.IsLaptop || creator.Process.Node.Options.Table!.Founding == TableFounding.Seeds;
+        var needsOperator = historyId.Ordinal > 0 || (creator.IsTable && _registers.Count > 0 && !mayBeginAnew);
+        if (needsOperator && !HasOperator && FindDiskKnownTo(creator) is { } disk)
+        {
+            throw new ViolationException("never", $"{creator.Process} has a new {creator.Kind} without an operator, although {disk} has a directory");
         }
 
         var (now, parent) = (_world.Time.Now, _registers.GetValueOrDefault(historyId.Parent));

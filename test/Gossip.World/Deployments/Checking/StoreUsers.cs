@@ -67,7 +67,7 @@ internal sealed class StoreUsers(NodeWorld world, RegisterLedger registers)
             return Excuse.SuccessorLacksWrites;
         }
 
-        return world.Processes.Exists(static process => process.Disk is not null) ? Excuse.EmptyDirectories : Excuse.MemoryLost;
+        return world.Processes.Exists(static process => process.Disk is not null) ? Excuse.DisksAway : Excuse.MemoryLost;
     }
 
     private async Task<RegisterRecord?> FindRegisterAsync(NodeProcess process)

@@ -4,12 +4,12 @@ using Xunit;
 
 namespace Gossip.Tests.Agreement;
 
-public sealed class ZoneSpreadTests
+public sealed class VoterSpreadTests
 {
-    private static readonly VoterRules Today = new(SpreadsOverZones: true);
+    private static readonly VoterRules Today = new(Spreads: true);
 
-    /// <summary>The rules of version 0.10, whose coordinator never moves a serving voter.</summary>
-    private static readonly VoterRules Released = new(SpreadsOverZones: false);
+    /// <summary>The rules of the lock store, which only follows the table.</summary>
+    private static readonly VoterRules Following = new(Spreads: false);
 
     [Theory]
     [InlineData("a a b c", "a b c")]
@@ -31,39 +31,54 @@ public sealed class ZoneSpreadTests
             string.Join(' ', nodes.Where(node => next.Contains(node.Acceptor)).Select(static node => node.Zone.PadLeft(1, '-')).Order(StringComparer.Ordinal)));
     }
 
-    [Fact]
-    public void Vote_does_not_move_from_a_disk_into_memory()
+    [Theory]
+    [InlineData("1 1 1 2 3", "1 2 3")]
+    [InlineData("1 1 1 2 2", "1 1 2")]
+    [InlineData("1 1 2 2 1", "1 1 2")]
+    [InlineData("a1 a1 a1 a2 a3", "a1 a2 a3")]
+    [InlineData("a1 a1 b2 a3 b4", "a1 a3 b2")] // the zones stay as even as they are
+    [InlineData("a1 a1 a1 a2 b3", "a1 a2 b3")]
+    [InlineData("a1 b1 c2 a3", "a3 b1 c2")]
+    [InlineData("a1 b1 c2 c3", "a1 b1 c2")] // zones come first
+    [InlineData("1 1 1 a2 a3", "1 a2 a3")]
+    public void First_three_nodes_give_way_to_emptier_machines(string places, string expected)
     {
-        List<VoterCandidate> nodes = [Node(0, "a", true, true), Node(1, "a", true, true), Node(2, "b", true, true), Node(3, "c", false, isDurable: false)];
+        var names = places.Split(' ');
+        List<VoterCandidate> nodes = [.. names.Select(static (place, index) => On(place[^1], Node(index, place[..^1], isSeed: index < 3, isDurable: true)))];
+        var first = Configuration.Of(1, nodes[..3].Select(static node => node.Acceptor));
 
-        Assert.Null(Decide(Configuration.Of(1, nodes[..3].Select(static node => node.Acceptor)), nodes, Today));
+        var next = Decide(first, nodes, Today) ?? first;
+
+        Assert.Equal(expected, string.Join(' ', names.Where((_, index) => next.Contains(nodes[index].Acceptor)).Order(StringComparer.Ordinal)));
     }
 
     [Fact]
-    public void Choice_is_final_for_coordinators_of_both_versions()
+    public void Choice_is_final_for_both_registers()
     {
         var moves = 0;
         for (ulong seed = 0; seed < 2000; seed++)
         {
             var (nodes, first) = Draw(new SeededRandom(seed), ["", "a", "a", "b", "c"]);
+            var random = new SeededRandom(~seed);
+            nodes = nodes.ConvertAll(node => On(1 + random.Next(4), node));
             var next = Decide(first, nodes, Today) ?? first;
             moves += next.Equals(first) ? 0 : 1;
 
             Assert.Null(Decide(next, nodes, Today));
-            Assert.Null(Decide(next, nodes, Released));
+            Assert.Null(Decide(next, nodes, Following));
         }
 
         Assert.InRange(moves, 200, 2000);
     }
 
     [Fact]
-    public void Nodes_without_zones_keep_the_choice_of_the_last_release()
+    public void Nodes_without_zones_on_machines_of_their_own_keep_their_votes()
     {
         for (ulong seed = 0; seed < 500; seed++)
         {
             var (nodes, first) = Draw(new SeededRandom(seed), [""]);
 
-            Assert.Equal(Decide(first, nodes, Released), Decide(first, nodes, Today));
+            Assert.Equal(Decide(first, nodes, Following), Decide(first, nodes, Today));
         }
     }
 
@@ -79,6 +94,9 @@ public sealed class ZoneSpreadTests
 
     private static Configuration? Decide(Configuration current, List<VoterCandidate> nodes, VoterRules rules) =>
         VoterPolicy.Decide(current, new Dictionary<AcceptorId, VoterState>(), nodes, rules: rules) is { } next ? Configuration.Of(1, next) : null;
+
+    private static VoterCandidate On(int machine, VoterCandidate node) =>
+        node with { Endpoint = NodeEndpoint.FromIpv4((uint)machine, GossipAddress.DefaultPort) };
 
     private static VoterCandidate Node(int number, string zone, bool isSeed, bool isDurable) =>
         new(new AcceptorId(new NodeId(new UInt128(1, (ulong)number)), Guid.AllBitsSet), zone, isSeed, isDurable);
