@@ -42,7 +42,7 @@ internal sealed partial record AgreementNotice
     [Field(4)]
     public bool IsObserver { get; init; }
 
-    /// <summary>Whether the node's votes are in memory, and its options do not allow lasting entries there. See <see cref="TableOptions.AcceptLoss"/>.</summary>
+    /// <summary>Whether the node's votes are in memory, where it allows no lasting entries. See <see cref="TableOptions.AcceptLoss"/>.</summary>
     [Field(44)]
     public bool RefusesLoss { get; init; }
 

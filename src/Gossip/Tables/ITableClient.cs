@@ -188,7 +188,7 @@ public enum TableCleanupScope
     /// <summary>Only terminal rows. An owner that may still come back keeps its row.</summary>
     Terminal = 0,
 
-    /// <summary>All rows with a last sign of life, terminal or not. The rows of Orleans' running silos stay, because a silo exits when its row disappears.</summary>
+    /// <summary>All rows with a last sign of life, terminal or not. Those of running silos stay, because a silo exits without its row.</summary>
     All = 1,
 
     /// <summary>Also the rows of running silos. For the Orleans provider, and not for applications.</summary>

@@ -252,7 +252,7 @@ internal sealed class TableClient : ITableClient
         ThrowIfStopped();
         var stopwatch = ValueStopwatch.StartNew(_time);
         var body = TableFormat.Encode(change);
-        if (!LibraryRows.Contains(key, value.Span) && !TableRoom.SurelyFits(Known, expected))
+        if (!LibraryRows.Contains(key, value.Span) && !TableRoom.IsHarmless(Known ?? TableState.Empty, expected))
         {
             var table = Known is { } known && known.Version == expected
                 ? known

@@ -3,15 +3,15 @@ using System.Globalization;
 namespace Gossip.Tables;
 
 /// <summary>Keeps the end of the table free for <see cref="LibraryRows"/>. Without room, no silo could join or be declared dead. Pure.</summary>
-/// <remarks>The writer checks this, because voters of all versions must give a change the same result. A write names its version, so the check is exact.</remarks>
+/// <remarks>The writer checks this, because voters of all versions must give a change the same result. A write names its version, so that is exact.</remarks>
 internal static class TableRoom
 {
     private const int WarningPercent = 80;
     private const int MaxGrowthOfCommit = TableLimits.MaxKeyBytes + TableLimits.MaxRowBytes + TableLimits.RowOverhead;
 
-    /// <summary>Whether any row fits at a version, judging by an earlier state. That saves most writes a read.</summary>
-    public static bool SurelyFits(TableState? known, TableVersion version) => known is not null && known.Version.Stamp <= version.Stamp
-        && version.Stamp - known.Version.Stamp < (TableLimits.MaxApplicationBytes - known.SizeInBytes) / MaxGrowthOfCommit;
+    /// <summary>Whether a known state shows that a write at a version needs no check: it is outdated, or any row fits. That saves most writes a read.</summary>
+    public static bool IsHarmless(TableState known, TableVersion version) =>
+        version.Stamp < known.Version.Stamp || version.Stamp - known.Version.Stamp < (TableLimits.MaxApplicationBytes - known.SizeInBytes) / MaxGrowthOfCommit;
 
     /// <exception cref="TableLimitException">The row would grow the table into the reserved room.</exception>
     public static void Demand(TableState table, string key, ReadOnlyMemory<byte> value)

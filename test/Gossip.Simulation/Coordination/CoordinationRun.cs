@@ -13,7 +13,7 @@ internal static class CoordinationRun
     public static CoordinationSetup Draw(ulong seed)
     {
         var random = new SeededRandom(~seed);
-        return new CoordinationSetup
+        var setup = new CoordinationSetup
         {
             Seed = seed,
             Nodes = 3 + random.Next(3),
@@ -25,6 +25,9 @@ internal static class CoordinationRun
             Stalls = random.Next(3) == 0,
             LeaseTime = TimeSpan.FromSeconds(random.Next(4) == 0 ? 30 : 10),
         };
+
+        // A node that is no voter may have no copy. Only a cluster without data directories then begins anew by itself.
+        return setup with { IsDurable = setup is not { LosesMajority: true, Nodes: > 3 } };
     }
 
     public static CoordinationResultOfSeed Play(CoordinationSetup setup, CoordinationBug? bug = null)
@@ -87,10 +90,18 @@ internal static class CoordinationRun
             node.Start();
         }
 
-        if (!world.Run(TimeSpan.FromMinutes(1), () => witness.Engine.HistoryId.Parent == parent.Incarnation))
+        // An empty disk proves no loss, so an operator asks for the recovery, and again if it is refused.
+        for (var attempt = 0; attempt < 5 && world.Setup.IsDurable && !world.Run(TimeSpan.FromSeconds(8), HasSuccessor); attempt++)
+        {
+            witness.Call(static (engine, now) => engine.Recover(now, new Ticket(1)));
+        }
+
+        if (!world.Run(TimeSpan.FromMinutes(1), HasSuccessor))
         {
             throw new ViolationException(Progress, $"no successor: {witness.Engine.Diagnosis.DescribeUnavailability(witness.Clock.Now.Time)}");
         }
+
+        bool HasSuccessor() => witness.Engine.HistoryId.Parent == parent.Incarnation;
     }
 
     /// <summary>

@@ -16,9 +16,10 @@ internal sealed class LonelyEngine
     /// <param name="hasSeat">Whether its store contains the register.</param>
     /// <param name="then">Changes its store before the engine starts.</param>
     /// <param name="life">The number of the start of the node. It is the random seed.</param>
-    public LonelyEngine(int node, bool hasSeat = true, Action<Acceptor>? then = null, ulong life = 1)
+    /// <param name="isDurable">Whether the nodes have data directories. Only without them do they recover by themselves.</param>
+    public LonelyEngine(int node, bool hasSeat = true, Action<Acceptor>? then = null, ulong life = 1, bool isDurable = true)
     {
-        _setup = Founder(node, Listed(3)) with { Format = TableFormat.Instance, RandomSeed = life };
+        _setup = Founder(node, Listed(3), isDurable) with { Format = TableFormat.Instance, RandomSeed = life };
         var acceptor = new Acceptor(_setup.Acceptor);
         if (hasSeat)
         {
@@ -57,7 +58,7 @@ internal sealed class LonelyEngine
 
     public static AgreementPeer Gone(int node) => Here(node) with { Presence = PeerPresence.Dead };
 
-    public void Hears(params AgreementPeer[] peers) => Engine.OnPeers(Now, peers);
+    public void Hears(params AgreementPeer[] peers) => Engine.OnPeers(Now, _setup.IsDurable ? peers : peers.Select(InMemory));
 
     public void Wait(double seconds)
     {
@@ -117,4 +118,6 @@ internal sealed class LonelyEngine
         _ticket = _ticket.Next();
         return _ticket;
     }
+
+    private static AgreementPeer InMemory(AgreementPeer peer) => peer with { Notice = peer.Notice is { } notice ? notice with { IsDurable = false } : null };
 }

@@ -217,7 +217,7 @@ public sealed class RecoveryTests
     [Fact]
     public void Recovery_is_refused_while_bootstrap_nodes_may_create_a_successor()
     {
-        var engine = new LonelyEngine(3, hasSeat: false);
+        var engine = new LonelyEngine(3, hasSeat: false, isDurable: false);
         AgreementPeer[] lost = [Lost(0), Lost(1), LonelyEngine.Here(2, tells: LonelyEngine.Seats)];
         engine.Hears(lost);
         engine.Wait(1);

@@ -39,7 +39,7 @@ internal sealed class AgreementWire
         };
         for (var index = 0; index < Nodes; index++)
         {
-            _cluster.Start(index, index < Founders ? BootstrapSetup.Listed(Founders) : BootstrapPlan.Never, isDurable: index % 2 == 0);
+            _cluster.Start(index, index < Founders ? BootstrapSetup.Listed(Founders) : BootstrapPlan.Never, isDurable: index < Founders);
             _links[index] = new AgreementLinks(new StubContext(), _cluster[index].Setup.Self, TableFormat.Instance, NodeTable.Role); // it only reads
         }
     }

@@ -201,8 +201,8 @@ public sealed class TableClientTests
             }
             catch (TableLimitException e)
             {
-                Assert.Equal(TableLimits.MaxBytes, e.Limit);
-                Assert.InRange(e.Size, TableLimits.MaxBytes + 1, TableLimits.MaxBytes + row.Length);
+                Assert.Equal(TableLimits.MaxApplicationBytes, e.Limit);
+                Assert.InRange(e.Size, e.Limit + 1, e.Limit + row.Length);
                 break;
             }
         }
@@ -248,10 +248,12 @@ public sealed class TableClientTests
     public async Task Operation_unknown_to_the_voters_gets_its_own_exception()
     {
         await using var cluster = new MemoryTableCluster();
+        Insert(cluster, "b");
+        var version = cluster.Register.Table.Version;
         foreach (var answer in new[] { TableFormat.Encode(new TableResult(TableOutcome.Unknown, default)), [0xff] })
         {
             cluster.Register.Answer = answer;
-            await Assert.ThrowsAsync<TableOperationUnknownException>(() => cluster.Client.InsertRowAsync("a", default, default, cancellationToken: Token));
+            await Assert.ThrowsAsync<TableOperationUnknownException>(() => cluster.Client.InsertRowAsync("a", default, version, cancellationToken: Token));
             await Assert.ThrowsAsync<TableOperationUnknownException>(() => cluster.Client.DeleteAllAsync(Token));
         }
     }

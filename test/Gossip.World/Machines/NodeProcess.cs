@@ -35,6 +35,7 @@ internal sealed class NodeProcess : IHostLifetime
                 (port, token) => world.Network.CheckPortAsync(_transport, port, token))
             {
                 Name = $"n{machine}",
+                IsServer = true,
             };
             configure(options);
             options.Table?.DataDirectory = disk?.Folder;

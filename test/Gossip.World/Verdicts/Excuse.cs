@@ -5,7 +5,8 @@ namespace Gossip.World;
 /// <param name="Page">The page that states it.</param>
 internal record Excuse(string Text, string Page)
 {
-    public static Excuse SuccessorLacksWrites { get; } = new("an automatic recovery without directories has lost writes", "docs/features/table.md#automatic-recovery");
+    public static Excuse SuccessorLacksWrites { get; } = new(
+        "an automatic recovery without directories has lost writes", "docs/features/table.md#automatic-recovery");
 
     public static Excuse RemedyLacksWrites { get; } = new(
         "an operator has given up writes whose copies were lost", "docs/orleans/outage.md#voters-are-permanently-lost");

@@ -95,9 +95,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
         }
 
         var rules = new VoterRules(Spreads: setup.PreferredVoters is null, GetMinVoters(configuration, peers), onlyDisksVote && setup.IsBeyondLoopback);
-        foreach (var voter in configuration.Acceptors.Where(voter => states[voter] == VoterState.Departed && rules.MinVoters > 1 && MayReturn(now, voter, peers)))
+        foreach (var voter in configuration.Acceptors.Where(voter => rules.MinVoters > 1 && states[voter] == VoterState.Departed))
         {
-            states[voter] = VoterState.Stopped;
+            states[voter] = MayReturn(now, voter, peers) ? VoterState.Stopped : VoterState.Departed;
         }
 
         if (VoterPolicy.Decide(configuration, states, answering, remaining, rules) is { } next)

@@ -11,7 +11,7 @@ internal static class LoopbackRule
     /// <summary>Whether the address that other nodes use is a loopback one. A proxy or a published port can make it differ from the bound address.</summary>
     public static bool AdvertisesLoopback(GossipOptions options) => HasNoRemoteUrl(options) && IsLoopback(options.AdvertiseAddress ?? options.BindAddress);
 
-    /// <summary>Whether an address is on loopback, as the default is. A host name other than localhost may resolve to any address, so it does not count.</summary>
+    /// <summary>Whether an address is on loopback, as the default is. A host name other than localhost may resolve to any address.</summary>
     public static bool IsLoopback(GossipAddress? bind) => bind switch
     {
         null or { Host: "localhost" } => true,

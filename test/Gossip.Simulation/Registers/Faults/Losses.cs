@@ -73,12 +73,21 @@ internal sealed class Losses(RegisterWorld world)
         }
 
         Disturb(witness);
+        if (world.Nodes.Exists(static node => node.IsDurable))
+        {
+            Recover(witness); // an empty disk proves no loss
+        }
     }
 
     /// <summary>The nodes stay away, and an operator recovers the register on a voter.</summary>
     private void LoseNodes(List<RegisterNode> victims, RegisterNode witness)
     {
         victims.ForEach(victim => victim.Kill());
+        Recover(witness);
+    }
+
+    private void Recover(RegisterNode witness)
+    {
         world.Run(Rest);
         witness.Survey = null;
         witness.Call((engine, now) => engine.Recover(now, ticket: new Ticket(1)));

@@ -269,6 +269,7 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
                 : world.Setup.IsByNumber ? new BootstrapPlan(BootstrapMode.Expected, [], (Founders.Length / 2) + 1, Founders.Length)
                 : new BootstrapPlan(BootstrapMode.Listed, Founders),
             IsDurable = IsDurable,
+            IsBeyondLoopback = world.Setup.Seed % 2 == 0,
             Zone = $"{(char)('a' + (Index % Zones))}",
             OpenCount = Life,
             RandomSeed = world.Random.NextUInt64(),

@@ -223,7 +223,7 @@ public sealed class SuccessionTests
     public void Member_that_never_read_a_table_adopts_the_one_with_a_majority()
     {
         Found(1);
-        _cluster.Start(4, BootstrapPlan.Never, isDurable: true);
+        _cluster.Start(4, BootstrapPlan.Never, isDurable: true, offersSeat: false);
         _cluster.Run(2);
         _cluster.Stop(4);
         _cluster.Stop(3, PeerPresence.Left);
@@ -232,38 +232,25 @@ public sealed class SuccessionTests
         _cluster.Run(20);
         Assert.True(_cluster.Insert(0, "new"));
 
-        _cluster.Start(4, BootstrapPlan.Never, isDurable: true);
+        _cluster.Start(4, BootstrapPlan.Never, isDurable: true, offersSeat: false);
         _cluster.Run(2);
 
         Assert.Equal("new", _cluster.Keys(4));
     }
 
     [Fact]
-    public void Succession_survives_the_restart_of_a_voter()
+    public void Member_with_a_disk_leaves_the_succession_to_an_operator()
     {
-        _cluster = new AgreementEngines(7);
-        for (var node = 0; node < 3; node++)
-        {
-            _cluster.Start(node, Listed(3), isDurable: node == 2);
-        }
+        var parent = Found(1);
+        _cluster.Stop(0);
+        _cluster.Stop(1);
+        _cluster.Start(4, BootstrapPlan.Never, isDurable: true);
 
-        _cluster.Start(3, BootstrapPlan.Never);
-        _cluster.Run(20);
-        Assert.True(_cluster.Insert(0, "a"));
-        var parent = _cluster[0].Engine.HistoryId;
         Restart(0, 1);
-        for (var turn = 0; turn < 2000 && _cluster[2].Engine.Acceptor.PreviousValue is null; turn++)
-        {
-            _cluster.Run(0.005);
-        }
+        _cluster.Run(200);
 
-        Assert.NotNull(_cluster[2].Engine.Acceptor.PreviousValue);
-        _cluster.Start(2, Listed(3), isDurable: true);
-        Assert.Equal("a", string.Join(' ', ((TableState)_cluster[2].Engine.Acceptor.PreviousValue!.State).Rows.Keys));
-        _cluster.Run(20);
-
-        Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Parent);
-        Assert.Equal("a", _cluster.Keys(0));
+        Assert.All(_cluster.Members.Values, member => Assert.Equal(parent, member.Engine.HistoryId));
+        Assert.Contains("`gossip table recover`", _cluster[0].Engine.Diagnosis.DescribeUnavailability(_cluster.Now), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class SuccessorVoteTests
 
     private static LonelyEngine Settled(Action<Acceptor>? then)
     {
-        var engine = new LonelyEngine(2, then: then);
+        var engine = new LonelyEngine(2, then: then, isDurable: false);
         engine.Hears(Founder(0), Founder(1));
         engine.Wait(10);
         Assert.Contains(engine.Outbox.Events, happened => happened.Kind == AgreementEventKind.Lost);

@@ -89,7 +89,7 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void Successor_voter_proposes_after_a_restart_despite_old_notices()
     {
-        var engine = new LonelyEngine(2, hasSeat: false, then: acceptor =>
+        var engine = new LonelyEngine(2, hasSeat: false, isDurable: false, then: acceptor =>
             Assert.NotNull(acceptor.Bind(
                 Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
         AssertProposes(engine, seats: LonelyEngine.Seats);
@@ -98,7 +98,7 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void Successor_voter_proposes_if_a_later_epoch_is_lost_as_well()
     {
-        var engine = new LonelyEngine(2, then: acceptor =>
+        var engine = new LonelyEngine(2, isDurable: false, then: acceptor =>
             Assert.NotNull(acceptor.Bind(
                 Successors.Id, Successors.VoterAt(2), RegisterValue.CreateInitial(Successors.Configuration, TableState.Empty), LonelyEngine.HistoryId)));
         AssertProposes(engine, seats: Configuration.Of(2, [Acceptor(0), Acceptor(1), Acceptor(3)]));
@@ -108,7 +108,7 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void Each_succession_attempt_asks_members_that_returned()
     {
-        var engine = new LonelyEngine(2);
+        var engine = new LonelyEngine(2, isDurable: false);
         engine.Hears(Voter(0), Voter(1), LonelyEngine.Here(5) with { Presence = PeerPresence.Dead });
         engine.Wait(80);
         Assert.Contains(engine.Outbox.Requests, item => item.Request is RegisterCopyRequest && item.To == Acceptor(0).Node);

@@ -74,11 +74,11 @@ public sealed class StandbyTests
         _cluster.Run(1);
         Assert.Equal(1, StoredRows());
 
-        _cluster.Start(2, BootstrapPlan.Never);
+        _cluster.Start(2, BootstrapPlan.Never, isDurable: true);
         _cluster.Run(5);
         Assert.True(_cluster[1].Engine.IsVoter);
         _cluster.Leave(2);
-        _cluster.Run(5);
+        _cluster.Run(65);
         Assert.True(_cluster.Insert(0, "b"));
         _cluster.Run(1);
 

@@ -68,13 +68,13 @@ public sealed class VoterPolicyTests
     }
 
     [Fact]
-    public void Candidates_rank_by_bootstrap_node_then_new_zone_then_durability()
+    public void Candidates_rank_by_bootstrap_node_then_new_zone_then_new_machine()
     {
         VoterCandidate[] candidates =
         [
-            Candidate('a', zone: "1"),
-            Candidate('b', zone: "1"),
-            Candidate('c', zone: "1", durable: true),
+            Candidate('a', zone: "1") with { Endpoint = NodeEndpoint.FromIpv4(1, 1) },
+            Candidate('b', zone: "1") with { Endpoint = NodeEndpoint.FromIpv4(1, 2) },
+            Candidate('c', zone: "1") with { Endpoint = NodeEndpoint.FromIpv4(2, 1) },
             Candidate('d', zone: "2"),
             Candidate('e', zone: "2", founder: true),
         ];

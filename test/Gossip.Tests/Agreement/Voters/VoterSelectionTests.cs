@@ -24,7 +24,8 @@ public sealed class VoterSelectionTests
     [Fact]
     public void Lock_store_keeps_a_refusing_voter_while_the_table_does()
     {
-        var (self, other, ended) = (Founder(0, Listed(3)), Founder(1, Listed(3)), Founder(2, Listed(3), isDurable: false));
+        var (self, other, ended) =
+            (Founder(0, Listed(3), isDurable: false), Founder(1, Listed(3), isDurable: false), Founder(2, Listed(3), isDurable: false));
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, ended.Acceptor]);
         var selection = new VoterSelection(self with { PreferredVoters = () => voters });
         var peers = new[] { Peer(other), Peer(ended, PeerPresence.Dead) with { IsRefusing = true } }.ToDictionary(static peer => peer.Id);

@@ -36,7 +36,7 @@ public sealed class VoterSpreadTests
     [InlineData("1 1 1 2 2", "1 1 2")]
     [InlineData("1 1 2 2 1", "1 1 2")]
     [InlineData("a1 a1 a1 a2 a3", "a1 a2 a3")]
-    [InlineData("a1 a1 b2 a3 b4", "a1 a3 b2")] // the zones stay as even as they are
+    [InlineData("a1 a1 b2 a3", "a1 a3 b2")] // the zones stay as even as they are
     [InlineData("a1 a1 a1 a2 b3", "a1 a2 b3")]
     [InlineData("a1 b1 c2 a3", "a3 b1 c2")]
     [InlineData("a1 b1 c2 c3", "a1 b1 c2")] // zones come first

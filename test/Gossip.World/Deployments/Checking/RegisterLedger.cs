@@ -143,13 +143,15 @@ internal sealed class RegisterLedger
     {
         var since = _world.Time.Now - Settling;
         return _faults.CountSince(since, FaultKinds.Separating) > 0 ? 0 : _replicas.Count(
-            replica => replica is { IsTable: true, Process: { IsRunning: true, Disk: not null }, Engine.Notice.OffersVote: true } && replica.KnownSince < since);
+            replica => replica is { IsTable: true, Process: { IsRunning: true, Disk: not null }, Engine.Notice.OffersVote: true }
+                && replica.KnownSince < since);
     }
 
     /// <summary>Finds a running process that may vote on a disk, and that a node has had time to hear of.</summary>
     private NodeProcess? FindDiskKnownTo(Replica replica) => _world.Processes.Find(
         process => process is { IsRunning: true, Disk: not null, Node.Options.Table.Votes: true }
-            && (process == replica.Process || (process.RunningSince < _world.Time.Now - Margin && replica.Process.Node.View.Find(process.Node.Id) is not null)));
+            && (process == replica.Process
+                || (process.RunningSince < _world.Time.Now - Margin && replica.Process.Node.View.Find(process.Node.Id) is not null)));
 
     private bool HasMajority(RegisterRecord register) => register.Voters.Majority <= _replicas.Count(
         replica => replica.IsTable == register.IsTable && replica.Engine is { } engine && register.Voters.Contains(engine.Acceptor.Self));
