@@ -67,6 +67,10 @@ internal partial class GossipMembershipTable(
             }
 
             await silo.WaitUntilAddressIsFreeAsync(deadline.Token).ConfigureAwait(false);
+            if (silo.Silo is { } self)
+            {
+                await Predecessors.MarkDeadAsync(self, Table, this, deadline.Token).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -209,7 +213,7 @@ internal partial class GossipMembershipTable(
     /// </summary>
     private static global::Gossip.TableVersion ToExpectedVersion(TableVersion version) => new(Math.Max(version.Version - 1, 0), version.VersionEtag);
 
-    private static MembershipTableData ToOrleans(TableSnapshot table, int versionDecrement = 0)
+    internal static MembershipTableData ToOrleans(TableSnapshot table, int versionDecrement = 0)
     {
         var rows = new List<Tuple<MembershipEntry, string>>(table.Rows.Length);
         foreach (var row in table.Rows.Where(SiloRow.IsSilo))

@@ -63,6 +63,8 @@ internal static class Scripts
         ["stop-in-turn"] = On(Copies.Three, TwoDisks.SaveInTurnAsync, ThreeVoters.AddLastWriter),
         ["workers-stop-last"] = On(Copies.Three, TwoDisks.StopWorkersLastAsync),
         ["entries-without-directories"] = On(new(3, Seeds: 3), TwoDisks.WriteWithoutDirectoriesAsync),
+        ["lock-through-full-restart"] = On(new(3, Seeds: 3), FullRestarts.HoldLockMeanwhileAsync),
+        ["lock-through-restart-of-one"] = On(new(1, Seeds: 1), FullRestarts.HoldLockMeanwhileAsync),
         ["crowded-machine"] = On(Zones.Crowded, Zones.LoseCrowdedMachineAsync),
         ["pods-stop-together-through-zero"] = On(ThreeVoters.StatefulSet with { MinVoters = 1 }, ThreeVoters.ShrinkThroughZeroAsync),
         ["recovery-without-directories"] = On(new(3, Seeds: 3), EmptyDirectories.RecoverWithoutDirectoriesAsync),

@@ -41,6 +41,18 @@ public sealed class UnrecordedStopsTests : IAsyncLifetime
         Assert.False(File.Exists(NoteFile));
     }
 
+    [Theory]
+    [InlineData(1, SiloStatus.Dead)]
+    [InlineData(-1, SiloStatus.Active)]
+    public async Task Silo_marks_only_an_earlier_one_at_its_address_as_dead_before_it_joins(int generations, SiloStatus expected)
+    {
+        await using var silo = CreateSilo(SiloAddress.New(_earlier.SiloAddress.Endpoint, _earlier.SiloAddress.Generation + generations), directory: null);
+
+        await silo.Table.InitializeMembershipTable(true);
+
+        Assert.Equal(expected, Assert.Single((await _keeper.Table.ReadRow(_earlier.SiloAddress)).Members).Item1.Status);
+    }
+
     [Fact]
     public async Task Old_note_spares_a_later_silo_with_the_same_address_and_generation()
     {

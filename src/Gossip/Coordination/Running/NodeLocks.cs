@@ -199,6 +199,15 @@ internal sealed class NodeLocks : IAsyncDisposable
         await _pump.WaitAsync(closed.Task, wait.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Marks all locks as lost before their lease ends, because the store that granted them is gone.</summary>
+    public void GiveUpLocks() => Post(() =>
+    {
+        if (_locks.Count > 0)
+        {
+            _agent.Abandon(_pump.Clock.Now);
+        }
+    });
+
     /// <summary>Allows new locks after the node has joined again.</summary>
     public void Reopen() => Post(() =>
     {
