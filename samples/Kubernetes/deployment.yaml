@@ -41,7 +41,7 @@ spec:
         - { name: Gossip__BindAddress, value: "$(POD_IP):11511" }
         - { name: Gossip__Seeds__0, value: "silo" }
         - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
-        - { name: Reminders__AcceptLoss, value: "true" }         # Program.cs passes it to UseGossipReminders
+        - { name: Gossip__Table__AcceptLoss, value: "true" }     # reminders and carts are lost when all pods stop
         - { name: Gossip__AllowLeaveRequests, value: "true" }    # lets the hook drain this silo
         lifecycle:
           preStop:

@@ -48,8 +48,6 @@ spec:
         - { name: Gossip__SeedsListAllNodes, value: "true" }     # the Service name resolves to all pods
         - { name: Gossip__Table__InitialNodes, value: "3" }      # the pods that `gossip table init` needs; keep it when you scale
         - { name: Gossip__Table__DataDirectory, value: "/data/table" }
-        - { name: Gossip__Table__Founding, value: "Never" }      # pods with empty volumes wait, and lose no write
-        - { name: Gossip__Table__MinVoters, value: "3" }         # every write is on two volumes; one pod alone cannot write
         - { name: Gossip__AllowLeaveRequests, value: "true" }    # lets the hook drain this silo
         lifecycle:
           preStop:

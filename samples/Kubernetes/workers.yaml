@@ -23,7 +23,6 @@ spec:
         - { name: Gossip__SeedsListAllNodes, value: "true" }
         - { name: Gossip__Tags, value: "worker" }                # for grains with [RequireTag("worker")]
         - { name: Gossip__Table__Votes, value: "false" }         # the table and the store stay on the StatefulSet's volumes
-        - { name: Gossip__Table__MinVoters, value: "3" }         # the voters wait for this pod when all pods stop
         - { name: Gossip__AllowLeaveRequests, value: "true" }
         lifecycle:
           preStop:

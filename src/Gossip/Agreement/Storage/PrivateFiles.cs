@@ -59,7 +59,8 @@ internal static class PrivateFiles
     public static void Protect(string root)
     {
         var directory = new DirectoryInfo(root);
-        var entries = directory.GetFileSystemInfos("*", new EnumerationOptions { IgnoreInaccessible = true, AttributesToSkip = 0 }).ToLookup(IsOwn);
+        var withHidden = new EnumerationOptions { IgnoreInaccessible = true, AttributesToSkip = FileAttributes.None };
+        var entries = directory.GetFileSystemInfos("*", withHidden).ToLookup(IsOwn);
         var isOnlyOurs = entries[false].All(static entry => entry.Name == "lost+found");
         foreach (var entry in isOnlyOurs ? entries[true].Prepend(directory) : entries[true])
         {
