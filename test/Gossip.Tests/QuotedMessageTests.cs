@@ -25,7 +25,7 @@ public sealed partial class QuotedMessageTests
         var quotes = Pages.SelectMany(static page => Quote().Matches(CodeBlock().Replace(page, ""))).Select(static quote => quote.Groups["text"].Value);
         var parts = quotes.Except(NotMessages, StringComparer.Ordinal).SelectMany(static text => Inserted().Split(text)).ToList();
 
-        Assert.Contains("may lack writes", parts);
+        Assert.Contains("has restarted empty", parts);
         Assert.All(parts, static part => Assert.True(Code.Contains(part.Trim(), StringComparison.Ordinal), part));
     }
 

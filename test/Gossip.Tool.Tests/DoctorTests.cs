@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.RegularExpressions;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
@@ -197,6 +198,29 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         var status = new TableStatus { Incarnation = Guid.NewGuid(), Epoch = 1, KnownVersion = 1, Diagnosis = "", Voters = [.. voters] };
 
         Assert.Equal(expected, MajorityCheck.FindCrowdedZone(status).SingleOrDefault()?.Text.Split(':')[0]);
+    }
+
+    /// <summary>Each voter is the last byte of its address. A voter with a minus is missing.</summary>
+    [Theory]
+    [InlineData("1", 0)]
+    [InlineData("1 2", 0)]
+    [InlineData("1 1 1", 0)]
+    [InlineData("1 1 2", 0)]
+    [InlineData("1 2 3", 1)]
+    [InlineData("1 2 -3", 0)]
+    [InlineData("1 1 2 2 3", 1)]
+    [InlineData("1 1 2 3 4", 1)]
+    [InlineData("1 2 3 4 5", 2)]
+    public void Machines_that_may_fail_are_counted(string machines, int expected)
+    {
+        var voters = machines.Split(' ').Select(static (machine, index) => new TableVoter(
+            new NodeId((ulong)index + 1),
+            IPEndPoint.Parse($"10.0.0.{machine.Trim('-')}:{11511 + index}"),
+            IsDurable: true,
+            machine[0] == '-' ? TableVoterState.Missing : TableVoterState.Serving));
+        var status = new TableStatus { Incarnation = Guid.NewGuid(), Epoch = 1, KnownVersion = 1, Diagnosis = "", Voters = [.. voters] };
+
+        Assert.StartsWith($"Machines that may fail: {expected}.", Assert.Single(MajorityCheck.CountMachines(status)).Text, StringComparison.Ordinal);
     }
 
     /// <summary>Runs the doctor with a node as seed, and returns the only problem that it finds.</summary>

@@ -39,6 +39,19 @@ public sealed class InitTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Command_waits_for_members_that_start_later_and_counts_the_seeds()
+    {
+        var run = new ToolRun(["table", "init", "--cluster", _nodes.Name, "--option", $"Seeds={_seeds[0]},{_seeds[1]}"]);
+        await run.HintsAsync("for the members to start");
+
+        var members = await StartAsync("a", "b");
+
+        var result = await run.EndAsync();
+        Assert.True(result.ExitCode == ExitCode.Success, result.ToString());
+        await members[1].Table.ReadAllAsync(Token);
+    }
+
+    [Fact]
     public async Task Interrupted_command_leaves_a_table_that_does_not_need_the_tool()
     {
         var members = await StartAsync("a", "b", "c");
@@ -64,7 +77,7 @@ public sealed class InitTests : IAsyncDisposable
         var site = await _nodes.JoinAsync(members[0], static options => options.Table = new TableOptions { Votes = false });
         await site.WaitForMembersAsync(3, Token).InTime();
 
-        AssertRefused(await RunAsync("table", "init"), ExitCode.Unavailable, "only 2 of 3 members");
+        AssertRefused(await RunAsync("table", "init", "--timeout", "2s"), ExitCode.Unavailable, "only 2 of 3 members");
         Assert.False((await members[0].GetTableStatusAsync(Token)).IsFounded);
         Assert.Equal(ExitCode.Usage, (await RunAsync("table", "init", "--nodes", "0")).ExitCode);
 

@@ -9,6 +9,7 @@ using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 using Xunit;
 
 namespace Gossip.WebFarm.Tests;
@@ -38,6 +39,26 @@ public sealed class ScheduleTests
             DateTime.MinValue, DateTime.MaxValue.Date, TimeSpan.FromHours(1), Sunday(3, 2), Sunday(10, 3));
         var zone = TimeZoneInfo.CreateCustomTimeZone("central", TimeSpan.FromHours(1), "", "", "", [summer]);
         Assert.Equal(At(next), Parse("30 2 * * *", new() { TimeZone = zone }).Next(At(last), At(last)).Time);
+    }
+
+    [Theory]
+    [InlineData("192.0.2.1", null, false, false)]
+    [InlineData("192.0.2.1", "data", false, true)]
+    [InlineData("192.0.2.1", null, true, true)]
+    [InlineData("127.0.0.1", null, false, true)]
+    public void Schedule_beyond_loopback_needs_a_data_directory(string address, string? directory, bool acceptsLoss, bool isValid)
+    {
+        using var services = new ServiceCollection().AddGossipSchedule<FailingJob>("0 3 * * *").Configure<GossipOptions>(options =>
+        {
+            options.BindAddress = address;
+            options.EncryptionKeys.Add(GossipKeys.Generate());
+            options.Table = new TableOptions { InitialNodes = 3, DataDirectory = directory, AcceptLoss = acceptsLoss };
+        }).BuildServiceProvider();
+
+        var error = Record.Exception(() => services.GetRequiredService<IOptions<GossipOptions>>().Value);
+
+        Assert.Equal(isValid, error is null);
+        Assert.True(isValid || error!.Message.Contains("could forget its last run", StringComparison.Ordinal));
     }
 
     [Theory]

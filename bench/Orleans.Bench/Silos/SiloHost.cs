@@ -112,6 +112,7 @@ internal static class SiloHost
     {
         options.BindAddress = settings.Address;
         options.Table!.DataDirectory = settings.DataDirectory;
+        options.Table.Founding = global::Gossip.TableFounding.Seeds;
         options.Tags.Add(PriceSender.Tag);
         Array.ForEach(settings.Seeds, options.Seeds.Add);
         if (settings.Key is { } key)

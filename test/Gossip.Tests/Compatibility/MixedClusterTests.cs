@@ -100,7 +100,7 @@ public sealed class MixedClusterTests
         await Awaiting.UntilAsync(() => ours.Clients.Count == 1);
 
         Assert.Equal("released: how?", (await ours.Messages.RequestAsync<Question, Answer>(client.Id, new Question("how?"), cancellationToken: Token)).Text);
-        Assert.True(ours.Messages.Service.ClientPeers.Contains(client.Id));
+        Assert.Contains(client.Id, ours.Messages.Service.ClientPeers);
     }
 
     [Fact]

@@ -50,6 +50,26 @@ public class NodeMetadataTests
 
     [Fact]
     [Real]
+    public async Task Comment_in_a_text_is_kept_and_logged_with_its_option()
+    {
+        var logs = new LogLines();
+        var options = new GossipOptions
+        {
+            BindAddress = "127.0.0.1:0",
+            Metadata = { ["city"] = "Oslo # the office", ["color"] = "#ff0000", ["language"] = "C#" },
+            Table = new TableOptions { Zone = "a # the rack" },
+        };
+        await using var node = GossipNode.Create(options, logs);
+        await node.StartAsync(Token);
+
+        Assert.Equal(1, logs.Count("Metadata:city is 'Oslo # the office'"));
+        Assert.Equal(1, logs.Count("Table.Zone is 'a # the rack'"));
+        Assert.Equal(0, logs.Count("Metadata:color") + logs.Count("Metadata:language"));
+        Assert.True(node.View.Local.Metadata.TryGet("city", out string? city) && city == "Oslo # the office");
+    }
+
+    [Fact]
+    [Real]
     public async Task Variable_that_no_shell_replaced_is_logged_with_its_option()
     {
         var logs = new LogLines();

@@ -86,6 +86,33 @@ public sealed class SeedResolverTests
             word => Assert.Contains(word, error.Message, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(47, true)]
+    [InlineData(48, false)]
+    public async Task Answer_at_the_limit_of_musl_is_no_whole_list(int count, bool isWhole)
+    {
+        IPAddress[] addresses = [.. Enumerable.Range(1, count).Select(static last => IPAddress.Parse($"10.0.0.{last}"))];
+        var resolver = new SeedResolver((_, _) => Task.FromResult(addresses)) { HostLimit = SeedResolver.MaxAddressesOfMusl };
+        var (seed, token) = (GossipAddress.Parse("silo"), TestContext.Current.CancellationToken);
+
+        var error = await Record.ExceptionAsync(async () => Assert.Equal(count, (await resolver.ResolveWholeAsync(seed, static _ => true, token)).Count));
+
+        Assert.Equal(isWhole ? null : typeof(LookupException), error?.GetType());
+        Assert.Equal(count, (await resolver.ResolveAsync(seed, token)).Count);
+    }
+
+    /// <summary>A server may drop some additional records of a large answer, and need not say so.</summary>
+    [Fact]
+    public async Task Service_whose_target_lacks_an_address_of_the_needed_family_is_no_whole_list()
+    {
+        var resolver = new SeedResolver(
+            static (_, _) => throw new SocketException((int)SocketError.HostNotFound),
+            static (_, _) => Targets(new("a", 1, [IPAddress.Parse("10.0.0.7")]), new("b", 1, [IPAddress.Parse("2001:db8::8")])));
+
+        await Assert.ThrowsAsync<SeedUnresolvableException>(
+            () => resolver.ResolveWholeAsync(GossipAddress.Parse("srv+silo"), static node => node.IsIpv4, TestContext.Current.CancellationToken).AsTask());
+    }
+
     private static async Task<IReadOnlyList<NodeEndpoint>> ResolveAsync(string address)
     {
         var resolver = new SeedResolver(

@@ -14,7 +14,8 @@ public sealed class SeveralCardsTests
     /// <summary>The first choice of both a node and Orleans.</summary>
     private static readonly Card Front = new("10.20.0", HasGateway: true);
 
-    private static readonly Release Silo = Release.WithoutDatabase(ChosenIn.Code).Add(Call.TagAndHandler);
+    private static readonly Release ByDefault = Release.WithoutDatabase(ChosenIn.Code).Add(Call.TagAndHandler);
+    private static readonly Release Silo = ByDefault.WithFounding();
     private static readonly Release Client = Release.GossipClient(ChosenIn.Code);
 
     /// <summary>The seeds do not create the table, so they need not advertise their listed addresses.</summary>
@@ -27,7 +28,7 @@ public sealed class SeveralCardsTests
         var silos = await site.AddServersAsync(3, new Card("10.0.2", HasGateway: true, IsShared: false), new Card("10.0.0", IsShared: false), Card.Seeds);
         var client = await site.AddServerAsync(Card.Seeds);
 
-        await silos.StartAsync(Silo);
+        await silos.InitializeAsync(ByDefault);
 
         await client.StartAsync(Client);
         await client.ExpectAsync(Verb.Send, silos.Length);

@@ -18,6 +18,7 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
     private readonly List<AppProcess> _history = [];
     private readonly string _key = CreateKey();
     private string _seeds = "";
+    private bool _hasTable;
 
     public RoutedNetwork Network { get; private set; } = null!;
 
@@ -56,6 +57,7 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
         var machines = await Task.WhenAll(Enumerable.Range(0, scene.Silos).Select(_ => AddSiloMachineAsync()));
         _seeds = string.Join(',', machines.Take(Seeds).Select(static machine => machine.Address));
         await StartAllAsync(machines, await Network.AddMachineAsync());
+        _hasTable = true;
     }
 
     public async Task StartAllAsync(IEnumerable<Machine> silos, Machine clients)
@@ -145,6 +147,10 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
         {
             yield return $"--Gossip:BindAddress=0.0.0.0:{GossipPort}";
             yield return $"--Gossip:Table:DataDirectory={Path.Combine(_launcher.Folder, $"data-{machine.Address}")}";
+            if (!_hasTable)
+            {
+                yield return "--Gossip:Table:Founding=Seeds";
+            }
         }
     }
 }

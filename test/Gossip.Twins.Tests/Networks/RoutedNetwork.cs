@@ -46,12 +46,18 @@ internal sealed class RoutedNetwork(Launcher launcher, Machine router)
             ip link add port{number} up type veth peer name eth0 netns {machine.Namespace}
             ip route add {machine.Address} dev port{number}
             """);
+        await machine.RunScriptAsync($"ip address add {machine.Address} dev eth0");
+        await ConnectAsync(machine);
+        return machine;
+    }
+
+    /// <summary>Brings a machine's card up, with its route.</summary>
+    public static async Task ConnectAsync(Machine machine)
+    {
         await machine.RunScriptAsync($"""
-            ip address add {machine.Address} dev eth0
             ip link set eth0 up
-            ip route add 10.77.0.0/24 via {RouterAddress} dev eth0 onlink
+            ip route replace 10.77.0.0/24 via {RouterAddress} dev eth0 onlink
             """);
         await machine.WaitForCardAsync("eth0");
-        return machine;
     }
 }

@@ -53,7 +53,7 @@ public sealed class ClusteringPageTests
         var silos = await site.AddServersAsync(3);
         var client = await site.AddServerAsync();
         var release = Release.WithoutDatabase(chosen).Choose(Call.GossipStorage).Add(Call.TagAndHandler);
-        await silos.StartAsync(release);
+        await silos.InitializeAsync(release);
         await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
         await silos[0].ExpectAsync(Verb.FillCarts, ShopProtocol.Grains);
 

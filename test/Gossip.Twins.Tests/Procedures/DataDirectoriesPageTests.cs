@@ -8,14 +8,12 @@ namespace Gossip.Twins.Tests.Procedures;
 public sealed class DataDirectoriesPageTests
 {
     private const string Page = "data-directories.md";
-    private const string Suggestion = "set Table:Founding to Never";
-    private const string Warning = "may lack writes";
 
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code, false)]
     [InlineData(ChosenIn.Configuration, false)]
     [InlineData(ChosenIn.Code, true)]
-    public async Task Cluster_that_gets_Never_later_waits_for_its_volumes_or_for_a_recovery(ChosenIn chosen, bool keepsRedis)
+    public async Task Cluster_waits_for_its_volumes_or_for_a_recovery(ChosenIn chosen, bool keepsRedis)
     {
         await using var site = await ShopSite.CreateAsync(chosen, keepsRedis);
         var release = Release.WithoutDatabase(chosen);
@@ -25,14 +23,7 @@ public sealed class DataDirectoriesPageTests
             release = new Release(chosen).Choose(Call.RedisClustering).Add(Call.AddGossip).WithStore().Choose(Call.GossipReminders);
         }
 
-        var silos = await site.StartWithRemindersAsync(release);
-        Assert.Contains(Suggestion, await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
-
-        release = release.WithNever();
-        await silos.RollOutAsync(release);
-
-        Assert.DoesNotContain(Suggestion, await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
-
+        var silos = await site.InitializeWithRemindersAsync(release);
         var struck = await UnmountBesideLaggingSiloAsync(silos, release);
         await struck[0].Process.WhenAsync(struck[0].DataDirectory + "'.");
         await struck.CrashAsync();
@@ -51,39 +42,49 @@ public sealed class DataDirectoriesPageTests
         await silos[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
     }
 
-    [Theory(Explicit = true)]
-    [InlineData(ChosenIn.Code)]
-    [InlineData(ChosenIn.Configuration)]
-    [Follows(Page, "After a recovery", 3)]
-    public async Task Missing_write_is_imported_and_the_warning_acknowledged(ChosenIn chosen)
+    [Fact(Explicit = true)]
+    public async Task Write_that_a_recovery_has_lost_is_imported_from_a_disk_that_turns_up()
     {
-        await using var site = await ShopSite.CreateAsync(chosen);
-        var release = Release.WithoutDatabase(chosen);
-        var silos = await site.StartWithRemindersAsync(release);
+        await using var site = await ShopSite.CreateAsync();
+        var release = Release.WithoutDatabase(ChosenIn.Configuration);
+        var silos = await site.InitializeWithRemindersAsync(release);
         var struck = await UnmountBesideLaggingSiloAsync(silos, release);
-        await Task.WhenAll(silos.Select(static silo => WaitForHealthTextAsync(silo, Warning)));
-        Assert.Contains(Warning, await silos[2].RunToolAsync("doctor"), StringComparison.Ordinal);
+        await silos[2].Process.WhenAsync("volumes are mounted");
+        await silos[2].RunToolAsync("table", "recover", "--yes");
+        await silos.WaitForHealthAsync();
 
-        // Step 1
         foreach (var silo in struck)
         {
             await silo.StopAsync();
             silo.Mount();
             await silo.LaunchAsync(release);
-            await WaitForHealthTextAsync(silo, Warning);
+            await silos.WaitForHealthAsync();
         }
 
+        var copy = Directory.GetFiles(Path.Combine(silos[0].DataDirectory, "coordination"), "superseded-*.backup").Single();
+        await silos[0].RunToolAsync("store", "import", copy);
+        await silos[2].ExpectAsync(Verb.Increment, 2);
+    }
+
+    [Fact(Explicit = true)]
+    [Follows(Page, "Forbidding a single disk", 3)]
+    public async Task Last_silo_writes_alone_after_a_voter_is_removed()
+    {
+        await using var site = await ShopSite.CreateAsync();
+        var silos = await site.InitializeWithRemindersAsync(Release.WithoutDatabase(ChosenIn.Configuration).WithMinVoters());
+
+        // Step 1
+        await silos[2].StopAsync();
+
         // Step 2
-        await silos[0].RunToolAsync(
-            "store",
-            "import",
-            Directory.GetFiles(Path.Combine(silos[0].DataDirectory, "coordination"), "superseded-*.backup").Single());
+        await silos[0].RunToolAsync("table", "remove", $"{silos[2].HostName}:{TwinCluster.GossipPort}");
 
         // Step 3
-        Assert.Contains("warning was cleared: 3", await silos[2].RunToolAsync("table", "acknowledge"), StringComparison.Ordinal);
+        await silos[1].StopAsync();
 
-        await silos.WaitForHealthAsync();
-        await silos[2].ExpectAsync(Verb.Increment, 2);
+        await silos[0].ExpectAsync(Verb.Increment, 1);
+        await silos[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
+        Assert.Matches("^Degraded .*Table.MinVoters", await silos[0].AskAsync(Verb.Ready));
     }
 
     [Theory(Explicit = true)]
@@ -94,7 +95,7 @@ public sealed class DataDirectoriesPageTests
     {
         await using var site = await ShopSite.CreateAsync(chosen);
         var release = Release.WithoutDatabase(chosen);
-        var silos = await site.StartWithRemindersAsync(release);
+        var silos = await site.InitializeWithRemindersAsync(release);
         var marked = silos[..markedCount];
         var others = silos[markedCount..];
         var copies = await site.AddServersAsync(markedCount);

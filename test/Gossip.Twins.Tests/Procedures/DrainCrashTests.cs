@@ -11,7 +11,7 @@ public sealed class DrainCrashTests
     public async Task Crash_of_the_draining_silo_fails_the_order_and_loses_no_write()
     {
         await using var site = await ShopSite.CreateAsync("draining");
-        var release = WithSlowDrains(Release.WithoutDatabase(ChosenIn.Code));
+        var release = WithSlowDrains(Release.WithoutDatabase(ChosenIn.Code).WithFounding());
         var silos = await StartAsync(site, release);
 
         var answer = await DrainAndCrashAsync(silos, victim: silos[1]);

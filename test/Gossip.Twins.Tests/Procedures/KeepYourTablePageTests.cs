@@ -73,6 +73,7 @@ public sealed class KeepYourTablePageTests
         await silos[..1].ReplaceAsync(inDatabase);
         Assert.StartsWith("Degraded", await silos[0].AskAsync(Verb.Ready), StringComparison.Ordinal);
         await silos[1..].ReplaceAsync(inDatabase);
+        await silos[0].RunToolAsync("table", "init");
         await silos.WaitForHealthAsync();
         await silos[0].ExpectAsync(Verb.Increment, 1);
 
@@ -115,7 +116,7 @@ public sealed class KeepYourTablePageTests
         await site.OpenPortAndDistributeKeyAsync();
         var silos = await site.AddServersAsync(3);
 
-        await silos.StartAsync(new Release(chosen).Choose(clustering).Add(Call.TagAndHandler).WithStore().Choose(Call.GossipReminders));
+        await silos.InitializeAsync(new Release(chosen).Choose(clustering).Add(Call.TagAndHandler).WithStore().Choose(Call.GossipReminders));
 
         await silos.ExpectAsync(Verb.Send, silos.Length);
         await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);

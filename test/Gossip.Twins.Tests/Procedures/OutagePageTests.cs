@@ -11,11 +11,11 @@ public sealed class OutagePageTests
     [InlineData(ChosenIn.Configuration, false, false)]
     [InlineData(ChosenIn.Configuration, true, true)]
     [Follows("outage.md", "Voters are permanently lost", 3)]
-    public async Task Recovery_from_the_last_voter_keeps_reminders(ChosenIn chosen, bool lastVoterCrashes, bool isProduction)
+    public async Task Recovery_from_the_last_voter_keeps_reminders(ChosenIn chosen, bool lastVoterCrashes, bool hasMinimum)
     {
-        await using var site = await ShopSite.CreateAsync(chosen, isProduction);
-        var release = isProduction ? Release.WithoutDatabase(chosen).ForProduction() : Release.WithoutDatabase(chosen);
-        var silos = await (isProduction ? site.InitializeWithRemindersAsync(release) : site.StartWithRemindersAsync(release));
+        await using var site = await ShopSite.CreateAsync(chosen, hasMinimum);
+        var release = hasMinimum ? Release.WithoutDatabase(chosen).WithMinVoters() : Release.WithoutDatabase(chosen);
+        var silos = await site.InitializeWithRemindersAsync(release);
         var last = silos[0];
         await silos.WaitForRemindersAsync();
 
@@ -54,8 +54,8 @@ public sealed class OutagePageTests
     {
         const string Damaged = "this node's copy was damaged";
         await using var site = await ShopSite.CreateAsync();
-        var release = Release.WithoutDatabase(ChosenIn.Configuration).ForProduction();
-        var withoutNever = release.Unset("Gossip:Table:Founding");
+        var release = Release.WithoutDatabase(ChosenIn.Configuration);
+        var founding = release.WithFounding();
         var silos = await site.InitializeWithRemindersAsync(release);
         await silos.CrashAsync();
         Array.ForEach(silos, static silo => silo.DamageTable());
@@ -70,13 +70,13 @@ public sealed class OutagePageTests
 
         // Step 3
         await silos.CrashAsync();
-        await silos.LaunchAsync(withoutNever);
+        await silos.LaunchAsync(founding);
         await Task.WhenAll(silos.Select(static silo => silo.Process.WhenAsync(Damaged)));
 
         // Step 4
         await silos.CrashAsync();
         Array.ForEach(silos, static silo => silo.MoveDataAway());
-        await silos.StartAsync(withoutNever);
+        await silos.StartAsync(founding);
 
         // Step 5
         await silos[0].ExpectAsync(Verb.CountReminders, 0);
@@ -96,7 +96,7 @@ public sealed class OutagePageTests
     public async Task Backup_brings_reminders_to_new_silos(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
-        var release = Release.WithoutDatabase(chosen).ForProduction();
+        var release = Release.WithoutDatabase(chosen);
         var silos = await site.InitializeWithRemindersAsync(release);
         await silos[0].RunToolAsync("store", "export", "shop.backup");
 
@@ -133,13 +133,13 @@ public sealed class OutagePageTests
     {
         await using var site = await ShopSite.CreateAsync(chosen);
         var release = Release.WithoutDatabase(chosen);
-        var seeds = await site.StartWithRemindersAsync(release);
+        var seeds = await site.InitializeWithRemindersAsync(release);
         var added = await site.AddServerAsync();
         await added.StartAsync(release);
         ShopServer[] silos = [.. seeds, added];
         await silos.WaitForHealthAsync();
 
-        // Two of the three seeds return without their data, while they cannot reach the other silos.
+        // Two of the three seeds may create a table. They return without their data, while they cannot reach the other silos.
         var second = silos[..2];
         foreach (var silo in second)
         {
@@ -148,7 +148,7 @@ public sealed class OutagePageTests
         }
 
         await site.CutOffAsync(second);
-        await second.LaunchAsync(release);
+        await second.LaunchAsync(release.WithFounding());
         await second.WaitForMembershipAsync();
         await second[0].ExpectAsync(Verb.Increment, 1);
         await site.HealAsync();

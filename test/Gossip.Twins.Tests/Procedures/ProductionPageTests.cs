@@ -15,11 +15,11 @@ public sealed class ProductionPageTests
         await using var site = await ShopSite.CreateAsync(chosen);
         await site.OpenPortAndDistributeKeyAsync();
         var silos = await site.AddServersAsync(3);
-        var release = Release.WithoutDatabase(chosen).ForProduction();
+        var release = Release.WithoutDatabase(chosen);
 
         // Step 1
         await silos[..2].LaunchWithoutTableAsync(release);
-        Assert.Contains("only 2 of 3", await silos[0].RunFailingToolAsync("table", "init"), StringComparison.Ordinal);
+        Assert.Contains("only 2 of 3", await silos[0].RunFailingToolAsync("table", "init", "--timeout", "5s"), StringComparison.Ordinal);
         await silos[2].LaunchAsync(release);
         await silos[2].Process.WhenAsync("gossip table init");
 
@@ -30,15 +30,27 @@ public sealed class ProductionPageTests
         // Step 3
         Assert.DoesNotContain("Founding", await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
 
-        // The silos stop in turn, and the last one never returns.
+        // The silos stop together, and one never returns.
         await silos[0].ExpectAsync(Verb.Increment, 1);
-        await silos[0].StopAsync();
-        await silos[2].ExpectAsync(Verb.Increment, 2);
-        await silos[1].StopAsync();
-        await silos[2].StopAsync();
+        await silos.StopAsync();
         await silos[..2].LaunchAsync(release);
         await silos[..2].WaitForMembershipAsync();
-        await silos[0].ExpectAsync(Verb.Increment, 3);
+        await silos[0].ExpectAsync(Verb.Increment, 2);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task First_start_needs_no_tool_with_Founding_and_doctor_then_names_that_setting()
+    {
+        await using var site = await ShopSite.CreateAsync();
+        await site.OpenPortAndDistributeKeyAsync();
+        var silos = await site.AddServersAsync(3);
+        var release = Release.WithoutDatabase(ChosenIn.Configuration);
+
+        await silos.StartAsync(release.WithFounding());
+
+        Assert.Contains("remove Table:Founding", await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
+        await silos.RollOutAsync(release);
+        Assert.DoesNotContain("Founding", await silos[0].RunToolAsync("doctor"), StringComparison.Ordinal);
     }
 
     [Fact(Explicit = true)]
@@ -48,7 +60,7 @@ public sealed class ProductionPageTests
         await site.StartRedisAsync();
         await site.OpenPortAndDistributeKeyAsync();
         var silos = await site.AddServersAsync(3);
-        await silos.LaunchAsync(new Release(ChosenIn.Configuration).Choose(Call.RedisClustering).Add(Call.AddGossip).WithStore().WithNever());
+        await silos.LaunchAsync(new Release(ChosenIn.Configuration).Choose(Call.RedisClustering).Add(Call.AddGossip).WithStore());
         await silos.WaitForMembershipAsync();
 
         Assert.Contains("volumes are mounted", await silos[0].RunFailingToolAsync("table", "status"), StringComparison.Ordinal);
@@ -59,53 +71,31 @@ public sealed class ProductionPageTests
     }
 
     [Theory(Explicit = true)]
-    [InlineData(ChosenIn.Configuration)]
-    [Follows("production.md", "Down to one silo", 3)]
-    public async Task Last_silo_writes_alone_after_a_voter_is_removed(ChosenIn chosen)
-    {
-        await using var site = await ShopSite.CreateAsync(chosen);
-        var silos = await site.InitializeWithRemindersAsync(Release.WithoutDatabase(chosen).ForProduction());
-
-        // Step 1
-        await silos[2].StopAsync();
-
-        // Step 2
-        await silos[0].RunToolAsync("table", "remove", $"{silos[2].HostName}:{TwinCluster.GossipPort}");
-
-        // Step 3
-        await silos[1].StopAsync();
-
-        await silos[0].ExpectAsync(Verb.Increment, 1);
-        await silos[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
-        Assert.Matches("^Degraded .*Table.MinVoters", await silos[0].AskAsync(Verb.Ready));
-    }
-
-    [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("production.md", "From one silo to three", 3)]
-    public async Task Only_silo_grows_to_three_with_its_store(ChosenIn chosen)
+    public async Task Only_silo_grows_to_three_and_back_with_its_store(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
         await site.OpenPortAndDistributeKeyAsync();
         var silos = await site.AddServersAsync(3);
-        var withAllSeeds = Release.WithoutDatabase(chosen);
-        var withOneSeed = withAllSeeds.Unset("Gossip:Seeds").Set("Gossip:Seeds:0", silos[0].Address);
-
-        // Step 1
-        await silos[..1].StartAsync(withOneSeed);
+        var release = Release.WithoutDatabase(chosen);
+        await silos[0].LaunchAsync(release);
+        await silos[0].RunToolAsync("table", "init", "--nodes", "1");
         await silos[0].ExpectAsync(Verb.Increment, 1);
 
-        // Step 2
-        await silos[1..].LaunchAsync(withOneSeed);
+        // The new silos are a majority of the seeds, and start while the old one is down.
+        await silos[0].StopAsync();
+        await silos[1..].LaunchWithoutTableAsync(release);
+        await silos[0].LaunchAsync(release);
         await silos.WaitForHealthAsync();
-
-        // Step 3
-        await silos.RollOutAsync(withAllSeeds);
-
-        await silos[0].CrashAsync();
-        await silos[1..].WaitForMembershipAsync();
         await silos[1].ExpectAsync(Verb.Increment, 2);
+
+        await silos[0].StopAsync();
+        await silos[1].StopAsync();
+        await silos[2].ExpectAsync(Verb.Increment, 3);
+        await silos[2].CrashAsync();
+        await silos[2].StartAsync(release);
+        await silos[2].ExpectAsync(Verb.Increment, 4);
     }
 
     [Theory(Explicit = true)]
@@ -120,7 +110,7 @@ public sealed class ProductionPageTests
         var silos = servers[..siloCount];
         var thirdVoter = servers[siloCount..];
         var client = await site.AddServerAsync();
-        await StartAsync("shop");
+        await StartAsync("shop", isNew: true);
         await client.ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
 
         var visits = 0;
@@ -131,7 +121,7 @@ public sealed class ProductionPageTests
             await servers.StopAsync();
 
             // Steps 2 and 3
-            await StartAsync(id);
+            await StartAsync(id, isNew: false);
 
             visits++;
             await silos[0].ExpectAsync(Verb.Increment, visits);
@@ -140,11 +130,11 @@ public sealed class ProductionPageTests
 
         await silos.WaitForRemindersAsync();
 
-        async Task StartAsync(string id)
+        async Task StartAsync(string id, bool isNew)
         {
             var release = Release.WithoutDatabase(chosen).Set("Orleans:ClusterId", id);
             await thirdVoter.LaunchAsync(release with { Role = ShopRole.Voter });
-            await silos.StartAsync(release);
+            await (isNew ? silos.InitializeAsync(release) : silos.StartAsync(release));
             await Task.WhenAll(thirdVoter.Select(static voter => voter.WaitForAsync(Verb.Ready, ShopProtocol.Healthy)));
             await client.StartAsync(Release.GossipClient(chosen).Set("Orleans:ClusterId", id));
         }

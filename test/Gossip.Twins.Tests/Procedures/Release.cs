@@ -24,11 +24,11 @@ internal sealed record Release(ChosenIn Chosen, ShopRole Role = ShopRole.Silo)
 
     /// <summary>Gets the silos of a cluster without a database, with their reminders in the store.</summary>
     public static Release WithoutDatabase(ChosenIn chosen) =>
-        new Release(chosen).Set(Manual.ReadSettings("clustering.md", "Several machines")).Choose(Call.GossipClustering).Choose(Call.GossipReminders);
+        new Release(chosen).Set(Manual.ReadSettings("production.md", "Without a database")).Choose(Call.GossipClustering).Choose(Call.GossipReminders);
 
     /// <summary>Gets a client of a cluster without a database. It has only the ids and the seeds.</summary>
     public static Release GossipClient(ChosenIn chosen) => new Release(chosen, ShopRole.Client)
-        .Set(Manual.ReadSettings("clustering.md", "Several machines")).Unset("Gossip:BindAddress").Unset("Gossip:Table").Choose(Call.GossipClustering);
+        .Set(Manual.ReadSettings("clustering.md", "Several machines")).Unset("Gossip:BindAddress").Choose(Call.GossipClustering);
 
     /// <summary>Adds a call after all others.</summary>
     public Release Add(Call call) => this with { Calls = Calls.Add(call) };
@@ -55,9 +55,12 @@ internal sealed record Release(ChosenIn Chosen, ShopRole Role = ShopRole.Silo)
     public Release WithStore() =>
         Chosen == ChosenIn.Code ? Add(Call.StoreOptions) : Set("Gossip:Table:InitialNodes", "3").Set("Gossip:Table:DataDirectory", "data");
 
-    public Release WithNever() => Set(Manual.ReadSettings("data-directories.md", "Protection"));
+    /// <summary>Lets silos with empty data directories create their table.</summary>
+    public Release WithFounding() => Set("Gossip:Table:Founding", "Seeds");
 
-    public Release ForProduction() => Set(Manual.ReadSettings("production.md", "Without a database"));
+    public Release WithNever() => Set("Gossip:Table:Founding", "Never");
+
+    public Release WithMinVoters() => Set("Gossip:Table:MinVoters", "3");
 
     public Release Set(string key, string value) => this with { Settings = Settings.SetItem(key, value) };
 

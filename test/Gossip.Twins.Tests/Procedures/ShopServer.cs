@@ -85,6 +85,16 @@ internal sealed class ShopServer(Machine machine, string folder, IReadOnlyList<s
     /// <summary>Gets a server with this disk on another machine.</summary>
     public ShopServer MoveTo(Machine other) => new(other, folder, environment);
 
+    /// <summary>Gets a server for another program on this machine.</summary>
+    public ShopServer Beside(string otherFolder, string[] variables) => new(machine, otherFolder, [.. environment, .. variables]);
+
+    /// <summary>Connects a machine that takes the address of a lost one. It has a new disk.</summary>
+    public Task ReplaceMachineAsync()
+    {
+        MoveDataAway();
+        return RoutedNetwork.ConnectAsync(machine);
+    }
+
     public async Task<string> AskAsync(Verb verb, string argument = "")
     {
         await Process.WhenAsync(ShopProtocol.Started);

@@ -67,6 +67,18 @@ internal sealed class ShopSite : IAsyncDisposable
 
     public Task<ShopServer[]> AddServersAsync(int count) => Task.WhenAll(Enumerable.Range(0, count).Select(_ => AddServerAsync()));
 
+    /// <summary>Adds a further program to a server's machine. It has its own folder, and the ports that are higher by <paramref name="number"/>.</summary>
+    public async Task<ShopServer> AddProgramAsync(ShopServer server, int number)
+    {
+        var (gossipPort, siloPort, gatewayPort) = (TwinCluster.GossipPort + number, 11111 + number, 30000 + number);
+        await ChangeFirewallAsync($"add rule ip site forward th dport {{ {gossipPort}, {siloPort}, {gatewayPort} }} accept");
+        string[] ports =
+        [
+            $"Gossip__BindAddress=0.0.0.0:{gossipPort}", $"Orleans__Endpoints__SiloPort={siloPort}", $"Orleans__Endpoints__GatewayPort={gatewayPort}",
+        ];
+        return server.Beside(Directory.CreateDirectory(Path.Combine(Folder, $"{server.Address}-{number}")).FullName, ports);
+    }
+
     /// <summary>Moves the disks of stopped servers to machines with new addresses.</summary>
     public Task<ShopServer[]> MoveDisksAsync(ShopServer[] servers) =>
         Task.WhenAll(servers.Select(async server => server.MoveTo(await _network.AddMachineAsync())));

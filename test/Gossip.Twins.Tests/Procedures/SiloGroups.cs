@@ -77,22 +77,19 @@ internal static class SiloGroups
             members => silos.All(silo => members.Contains(silo.Address, StringComparison.Ordinal)));
     }
 
+    /// <summary>Starts a new cluster as an installer does, which does not wait for the silos before it runs the tool.</summary>
+    public static async Task InitializeAsync(this ShopServer[] silos, Release release)
+    {
+        await silos.LaunchAsync(release);
+        await silos[0].RunToolAsync("table", "init");
+        await silos.WaitForHealthAsync();
+    }
+
     public static async Task<ShopServer[]> InitializeWithRemindersAsync(this ShopSite site, Release release)
     {
         await site.OpenPortAndDistributeKeyAsync();
         var silos = await site.AddServersAsync(3);
-        await silos.LaunchWithoutTableAsync(release);
-        await silos[0].RunToolAsync("table", "init");
-        await silos.WaitForHealthAsync();
-        await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
-        return silos;
-    }
-
-    public static async Task<ShopServer[]> StartWithRemindersAsync(this ShopSite site, Release release)
-    {
-        await site.OpenPortAndDistributeKeyAsync();
-        var silos = await site.AddServersAsync(3);
-        await silos.StartAsync(release);
+        await silos.InitializeAsync(release);
         await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
         return silos;
     }

@@ -1,5 +1,3 @@
-using Gossip.Simulation;
-
 namespace Gossip.World;
 
 /// <summary>All members restart without directories, so the new store knows nothing of the locks that clients still hold.</summary>

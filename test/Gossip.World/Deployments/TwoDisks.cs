@@ -1,5 +1,3 @@
-using Gossip.Simulation;
-
 namespace Gossip.World;
 
 /// <summary>With default settings, each write is on two disks while two nodes with directories run, and on one while one does.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Gossip;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -55,6 +56,47 @@ public sealed class ApplicationRowTests
 
         await orleans.DeleteMembershipTableEntries(cluster.Name);
         Assert.Equal(Rows.Select(row => row.Key).Order(StringComparer.Ordinal), (await table.ReadAllAsync(Token)).Rows.Select(row => row.Key));
+    }
+
+    [Fact]
+    public async Task Application_removes_its_own_rows_and_spares_those_of_running_silos()
+    {
+        await using var cluster = await Providers.StartAsync(1);
+        var (orleans, table) = (cluster.Table(0), cluster.Handle(0).Node.Table);
+        await InsertRowsAsync(table);
+        var active = Entries.New(SiloStatus.Active);
+        Assert.True(await orleans.InsertRow(active, (await orleans.ReadAll()).Version.Next()));
+
+        await table.CleanupDefunctAsync(DateTimeOffset.MaxValue, static _ => DateTimeOffset.UnixEpoch, TableCleanupScope.All, Token);
+        await table.DeleteAllAsync(Token);
+
+        Assert.Equal(SiloRow.KeyOf(active.SiloAddress), Assert.Single((await table.ReadAllAsync(Token)).Rows).Key);
+    }
+
+    [Fact]
+    public async Task Table_that_the_application_has_filled_is_degraded_and_still_takes_silos()
+    {
+        await using var cluster = await SiloCluster.StartAsync(1);
+        var node = cluster.Service<GossipNode>(cluster.Test.Silos[0]);
+        foreach (var size in new[] { 64 * 1024, 4096, 256, 0 })
+        {
+            await Assert.ThrowsAsync<TableLimitException>(() => FillAsync(node.Table, size));
+        }
+
+        await cluster.Test.StartAdditionalSiloAsync();
+
+        await cluster.AwaitActiveAsync(2);
+        var health = await cluster.Service<HealthCheckService>(cluster.Test.Silos[0]).CheckHealthAsync(Token);
+        Assert.Equal(HealthStatus.Degraded, health.Entries["gossip"].Status);
+        Assert.Contains("Remove rows", health.Entries["gossip"].Description, StringComparison.Ordinal);
+
+        static async Task FillAsync(ITableClient table, int size)
+        {
+            for (var row = 0; ; row++)
+            {
+                await InsertAsync(table, $"{size}-{row}", new byte[size]);
+            }
+        }
     }
 
     [Fact]

@@ -21,6 +21,31 @@ public sealed class VoterSelectionTests
         Assert.Equal(other.Acceptor, Assert.Single(chosen!.Value));
     }
 
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 1)]
+    public void Both_of_two_disks_vote_beyond_loopback_and_no_node_without_one(bool isBeyondLoopback, int expected)
+    {
+        var (self, other, inMemory) = (Founder(0, Listed(3)), Founder(1, Listed(3)), Founder(2, Listed(3), isDurable: false));
+        var peers = new[] { Peer(other), Peer(inMemory) }.ToDictionary(static peer => peer.Id);
+        var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, inMemory.Acceptor]);
+
+        var chosen = new VoterSelection(self with { IsBeyondLoopback = isBeyondLoopback })
+            .Choose(Instant.Zero, voters, Peer(self).Notice!, peers, null, new AcceptorResponses());
+
+        Assert.Equal(new[] { self.Acceptor, other.Acceptor }[..expected], chosen!.Value);
+    }
+
+    [Fact]
+    public void Vote_of_the_last_disk_does_not_move_into_memory()
+    {
+        var self = Founder(0, Listed(3)) with { IsBeyondLoopback = true };
+        var peers = new[] { Peer(Founder(1, Listed(3), isDurable: false)) }.ToDictionary(static peer => peer.Id);
+        var selection = new VoterSelection(self) { HasAnnouncedStop = true, IsLeaving = true };
+
+        Assert.Null(selection.Choose(Instant.Zero, Configuration.Of(1, [self.Acceptor]), Peer(self).Notice!, peers, null, new AcceptorResponses()));
+    }
+
     [Fact]
     public void Lock_store_keeps_a_refusing_voter_while_the_table_does()
     {

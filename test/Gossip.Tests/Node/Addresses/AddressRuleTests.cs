@@ -51,6 +51,16 @@ public sealed class AddressRuleTests
         Assert.Equal(expected, chosen);
     }
 
+    [Fact]
+    public void Node_that_waits_for_init_takes_the_card_of_its_seeds_too()
+    {
+        var options = Options("10.9.0.4", initialNodes: 0);
+        options.Table!.DataDirectory = "no-such-directory";
+
+        Assert.True(options.NeedsInit);
+        Assert.Equal(Back, Choose(options));
+    }
+
     [Theory]
     [InlineData("docker0", Front)]
     [InlineData("br-3f2a9c41d07e", Front)]
