@@ -68,7 +68,7 @@ public sealed class MinVotersAdviceTests : IAsyncLifetime
             "The store has no majority: It lacks the same voters", ["table", "status", "--option", "Table.MinVoters=3", .. place]);
         var json = await ToolCluster.RunUntilAsync("lock store", ["doctor", "--json", .. place]);
 
-        Assert.Single(Regex.Matches(status.Output, "Table.MinVoters.*Down to one silo", RegexOptions.None, TimeSpan.FromSeconds(10)));
+        Assert.Single(Regex.Matches(status.Output, "Table.MinVoters.*Forbidding a single disk", RegexOptions.None, TimeSpan.FromSeconds(10)));
         Assert.DoesNotMatch("mounted|lock store", status.Output);
         var findings = json.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => JsonElement.Parse(line));
         Assert.Contains("lock store", findings.Select(static finding => finding.GetProperty("subject").GetString())); // scripts read this name

@@ -15,37 +15,27 @@ public sealed class RecoveryTests
     [Fact]
     public async Task Failed_voter_is_removed_and_a_serving_one_is_not()
     {
-        var directory = Directory.CreateTempSubdirectory("gossip-tool-");
-        try
-        {
-            await using var cluster = new ToolCluster();
-            await cluster.InitializeAsync();
-            var third = await GossipNode.StartAsync(
-                new GossipOptions
-                {
-                    ClusterName = cluster.Name,
-                    BindAddress = "127.0.0.1:0",
-                    Seeds = { cluster.Seed },
-                    Table = new TableOptions { Founding = TableFounding.Never, DataDirectory = directory.FullName },
-                },
-                cancellationToken: Token);
-            await Awaiting.UntilAsync(async () => (await third.GetTableStatusAsync(Token)).IsVoter);
-            var serving = await cluster.RunAsync("table", "remove", third.Id.Prefix);
-            await third.RuntimeOrNull!.DisposeAsync();
-            await cluster.First.WaitForViewAsync(view => view.Find(third.Id)!.State == MemberState.Dead, Token).InTime();
+        await using var nodes = new LocalCluster { StopsAtOnce = true };
+        var first = await nodes.AddAsync(options => options.Table = Durable("first", TableFounding.Single));
+        await nodes.JoinAsync(first, options => options.Table = Durable("second", TableFounding.Never));
+        var third = await nodes.JoinAsync(first, options => options.Table = Durable("third", TableFounding.Never));
+        await Awaiting.UntilAsync(async () => (await third.GetTableStatusAsync(Token)).IsVoter);
+        var serving = await RemoveAsync(third.Id.Prefix);
+        await nodes.KillAsync(third);
+        await first.WaitForViewAsync(view => view.Find(third.Id)!.State == MemberState.Dead, Token).InTime();
 
-            Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("table", "remove", third.Id.Prefix[..3])).ExitCode); // could be a name
-            var removed = await cluster.RunAsync("table", "remove", third.View.Local.Name);
+        Assert.Equal(ExitCode.Usage, (await RemoveAsync(third.Id.Prefix[..3])).ExitCode); // could be a name
+        var removed = await RemoveAsync(third.View.Local.Name);
 
-            Assert.True(serving.ExitCode == ExitCode.Failed, serving.ToString());
-            Assert.True(removed.ExitCode == ExitCode.Success, removed.ToString());
-            await Awaiting.UntilAsync(async () => (await cluster.First.GetTableStatusAsync(Token)).Acceptors.Length == 1);
-            Assert.Equal(ExitCode.Usage, (await cluster.RunAsync("table", "remove", "nobody")).ExitCode);
-        }
-        finally
-        {
-            directory.Delete(recursive: true);
-        }
+        Assert.True(serving.ExitCode == ExitCode.Failed, serving.ToString());
+        Assert.True(removed.ExitCode == ExitCode.Success, removed.ToString());
+        await Awaiting.UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Acceptors.Length == 1);
+        Assert.Equal(ExitCode.Usage, (await RemoveAsync("nobody")).ExitCode);
+
+        TableOptions Durable(string name, TableFounding founding) => new() { Founding = founding, DataDirectory = nodes.DirectoryOf(name) };
+
+        Task<ToolResult> RemoveAsync(string voter) =>
+            new ToolRun(["table", "remove", voter, "--cluster", nodes.Name, "--seed", LocalCluster.Address(first)]).EndAsync();
     }
 
     [Fact]

@@ -9,9 +9,14 @@ namespace Gossip.Agreement;
 internal static class RecoveryAdvice
 {
     /// <summary>The advice for a majority that has shut down cleanly. Its data is intact, so a recovery comes last.</summary>
-    public static string ForStoppedVoters(bool hasMinVoters) =>
-        $"{(hasMinVoters ? "With Table.MinVoters, voters that stop keep their votes" : "These voters have kept their votes on their disks")}. "
-        + "Start them again. Run `gossip table recover` only if they are permanently lost: beside running voters, it would split the cluster.";
+    public static string ForStoppedVoters(bool hasMinVoters)
+    {
+        var remedy = hasMinVoters
+            ? "With Table.MinVoters, voters that stop keep their votes. Start them again, or see \"Forbidding a single disk\" in "
+                + "docs/orleans/data-directories.md."
+            : "These voters have kept their votes on their disks. Start them again.";
+        return $"{remedy} Run `gossip table recover` only if they are permanently lost: beside running voters, it would split the cluster.";
+    }
 
     /// <summary>Whether a majority of these voters serves, or can serve again without a recovery.</summary>
     public static bool MayHaveMajority(IReadOnlyCollection<VoterDiagnosis> voters) =>

@@ -81,6 +81,7 @@ public sealed partial class ConfigurationDocumentTests
             TableLimits.MaxKeyBytes,
             TableLimits.MaxRowBytes,
             TableLimits.MaxBytes,
+            TableLimits.MaxApplicationBytes,
             HeartbeatPublisher.MaxRows,
             GossipStore.MaxKeySize,
             LockOptions.MaxPermits,

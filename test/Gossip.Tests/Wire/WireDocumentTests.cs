@@ -96,7 +96,14 @@ public class WireDocumentTests
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", RecordFormat.EncodeWrite([random.Record()])),
             ("AgreementNotice",
-                (random.Notice() with { IsDamaged = true, IsStopping = true, Loopback = Guid.AllBitsSet, GoneEarlier = [new(node, Guid.AllBitsSet)] })
+                (random.Notice() with
+                {
+                    IsDamaged = true,
+                    IsStopping = true,
+                    RefusesLoss = true,
+                    Loopback = Guid.AllBitsSet,
+                    GoneEarlier = [new(node, Guid.AllBitsSet)],
+                })
                     .Encode()),
             ("RegisterCopy",
                 AgreementFormat.Encode(

@@ -76,7 +76,7 @@ public sealed class ApplicationRowTests
     [Fact]
     public async Task Table_that_the_application_has_filled_is_degraded_and_still_takes_silos()
     {
-        await using var cluster = await SiloCluster.StartAsync(1);
+        await using var cluster = await SiloCluster.StartAsync(2);
         var node = cluster.Service<GossipNode>(cluster.Test.Silos[0]);
         foreach (var size in new[] { 64 * 1024, 4096, 256, 0 })
         {
@@ -85,7 +85,7 @@ public sealed class ApplicationRowTests
 
         await cluster.Test.StartAdditionalSiloAsync();
 
-        await cluster.AwaitActiveAsync(2);
+        await cluster.AwaitActiveAsync(3);
         var health = await cluster.Service<HealthCheckService>(cluster.Test.Silos[0]).CheckHealthAsync(Token);
         Assert.Equal(HealthStatus.Degraded, health.Entries["gossip"].Status);
         Assert.Contains("Remove rows", health.Entries["gossip"].Description, StringComparison.Ordinal);

@@ -129,7 +129,8 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         await _cluster.PassAsync(40);
 
         AssertLogged("is damaged");
-        await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "was damaged");
+        await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "`gossip table recover`");
+        await _cluster.UntilHealthAsync("c", HealthStatus.Unhealthy, "was damaged");
     }
 
     [Fact]
@@ -153,7 +154,8 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         await _cluster.PassAsync(40);
 
         AssertLogged("is damaged");
-        await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "was damaged");
+        await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "`gossip table recover`");
+        await _cluster.UntilHealthAsync("c", HealthStatus.Unhealthy, "was damaged");
     }
 
     [Fact]
@@ -231,7 +233,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Succession_and_recovery_wait_for_the_member_that_is_opening_its_store()
+    public async Task Recovery_waits_for_the_member_that_is_opening_its_store()
     {
         await KillAsync("a", "b", "c");
         Array.ForEach(["a", "b"], name => Directory.Delete(PathOf(name), recursive: true));
@@ -244,11 +246,12 @@ public sealed class DamagedVoterTests : IAsyncLifetime
                 await Assert.ThrowsAsync<CoordinationUnavailableException>(() => _cluster.RunAsync(_cluster[name].Store.GetAsync("counter", Token), Token));
             }
 
-            await _cluster.UntilHealthAsync("a", HealthStatus.Unhealthy, "is still opening the store");
             var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => _cluster.RunAsync(_cluster["a"].RecoverAsync(Token), Token));
             Assert.Contains("is still opening the store", refusal.Message, StringComparison.Ordinal);
         }
 
+        await _cluster.PassAsync(20);
+        await _cluster.RunAsync(_cluster["a"].RecoverAsync(Token), Token);
         await _cluster.UntilHealthyAsync();
         Assert.Equal(6, await _cluster.CountAsync("a"));
     }
