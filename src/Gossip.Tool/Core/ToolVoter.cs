@@ -26,7 +26,7 @@ internal static class ToolVoter
                 options.Seeds.Add(MemberHelpers.Address(found));
             }
 
-            if (options.BindAddress == NodeSettings.DefaultBindAddress && FindOwnAddress(found.Address) is { } own)
+            if (LeavesAddressOpen(options) && FindOwnAddress(found.Address) is { } own)
             {
                 options.BindAddress = new IPEndPoint(own, 0).ToString();
             }
@@ -47,6 +47,10 @@ internal static class ToolVoter
             return (e.Message, e.Message);
         }
     }
+
+    /// <summary>Whether the node would take loopback or its first network interface, neither of which the members need reach.</summary>
+    private static bool LeavesAddressOpen(GossipOptions options) => options.BindAddress == NodeSettings.DefaultBindAddress
+        || options is { BindAddress: "0.0.0.0:0" or "[::]:0", AdvertiseAddress: null, AdvertiseNetwork: null };
 
     /// <summary>Gets the address from which this machine reaches a member beyond loopback. Connecting a UDP socket sends nothing.</summary>
     private static IPAddress? FindOwnAddress(IPEndPoint member)

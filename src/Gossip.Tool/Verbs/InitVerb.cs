@@ -46,7 +46,7 @@ internal static class InitVerb
 
     private static async Task<int> RunAsync(Call call, int? nodes)
     {
-        var members = await WaitForNewClusterAsync(call, nodes ?? CountConfiguredNodes(call));
+        var members = await WaitForNewClusterAsync(call, nodes);
         try
         {
             var table = await CreateAsync(call, members);
@@ -60,23 +60,23 @@ internal static class InitVerb
         }
     }
 
-    private static int CountConfiguredNodes(Call call)
+    private static int CountConfiguredNodes(NodeKeeper nodes)
     {
-        var options = call.OwnNodes.ReadApplicationOptions();
+        var options = nodes.ReadApplicationOptions();
         if (options.Table is { InitialNodes: > 0 } table)
         {
             return table.InitialNodes;
         }
 
         // A name can stand for any number of nodes. So can --seed, which is only the tool's way in.
-        var isListed = options is { Seeds.Count: > 0, SeedsFile: null } && !call.OwnNodes.OverridesSeeds && options.Seeds.All(IsIpAddress);
+        var isListed = options is { Seeds.Count: > 0, SeedsFile: null } && !nodes.OverridesSeeds && options.Seeds.All(IsIpAddress);
         return isListed ? options.Seeds.Count : Math.Max(UsualNodes, options.Seeds.Count);
     }
 
     private static bool IsIpAddress(string seed) => IPEndPoint.TryParse(seed, out _);
 
-    /// <summary>Repeats the check while members may still be starting. Each attempt has a new client, which tries all seeds at once.</summary>
-    private static async Task<List<ClusterMember>> WaitForNewClusterAsync(Call call, int expected)
+    /// <summary>Repeats the check while members may still be starting. Each attempt looks anew for a local silo, and tries all seeds at once.</summary>
+    private static async Task<List<ClusterMember>> WaitForNewClusterAsync(Call call, int? count)
     {
         var limit = call.GivenTimeout ?? StartTimeout;
         var start = TimeProvider.System.GetTimestamp();
@@ -85,6 +85,7 @@ internal static class InitVerb
             try
             {
                 await using var nodes = call.OwnNodes.CreateForShellCommand(ownTimeout: null);
+                var expected = count ?? CountConfiguredNodes(nodes);
                 return await DemandNewClusterAsync(call, await nodes.GetConnectedNodeAsync(call.Token), expected);
             }
             catch (Exception e) when (e is ToolException { ExitCode: ExitCode.Unavailable } or SeedUnresolvableException

@@ -1,4 +1,3 @@
-#if !RELEASED
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Clustering.Gossip;
 
@@ -33,4 +32,3 @@ internal sealed class Cordons(IServiceProvider services) : IProgress<MigrationRe
 
     private SiloAddress Find(string address) => Active.Single(silo => AddressOf(silo) == address);
 }
-#endif

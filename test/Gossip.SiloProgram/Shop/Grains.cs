@@ -110,7 +110,6 @@ internal sealed class Counter([PersistentState("count", ShopProtocol.DatabaseSto
     }
 }
 
-#if !RELEASED
 internal sealed class TagOfKey : IGrainTagRule
 {
     public static string? TagOf(GrainId grain, IReadOnlyDictionary<string, object> requestContext)
@@ -121,7 +120,6 @@ internal sealed class TagOfKey : IGrainTagRule
 }
 
 [RequireTagFrom<TagOfKey>]
-#endif
 [RandomPlacement]
 internal sealed class Visit(ILocalSiloDetails silo) : Grain, IVisit
 {

@@ -59,18 +59,14 @@ internal static class Setup
             options.Table!.InitialNodes = 3;
             options.Table.DataDirectory = DataDirectory;
         }),
-#if !RELEASED
         Call.TagAndHandler => silo.AddGossip(static options => options.Tags.Add(ShopProtocol.Tag)).AddGossipHandler<Prices>(),
         Call.GossipPlacement => silo.AddGossipPlacement(options => ConfigurePlacement(options, silo.Configuration)),
-#endif
         _ => throw new ArgumentOutOfRangeException(nameof(call), call, "A silo has no such call."),
     };
 
-#if !RELEASED
     private static void ConfigurePlacement(Orleans.Clustering.Gossip.GossipPlacementOptions options, IConfiguration configuration)
     {
         configuration.Bind("Placement", options);
-#if !PAST
         // These ledgers are nothing but their state, so only the check of that state keeps some of them from migrating.
         Type[] asking =
         [
@@ -78,9 +74,7 @@ internal static class Setup
             typeof(NestedMemberLedger), typeof(SubclassMemberLedger),
         ];
         options.ShouldMigrate = grainClass => asking.Contains(grainClass) ? true : null;
-#endif
     }
-#endif
 
     private static IClientBuilder Add(IClientBuilder client, Call call, string database) => call switch
     {
@@ -95,10 +89,8 @@ internal static class Setup
     private static void AddVoter(HostApplicationBuilder voter) => voter.AddGossip(options =>
     {
         options.ClusterName = voter.Configuration["Orleans:ClusterId"]!;
-#if !RELEASED
         options.ServiceId = voter.Configuration["Orleans:ServiceId"]!;
         options.AllowClusterRename = true;
-#endif
         options.Table ??= new TableOptions();
         options.Table.DataDirectory = DataDirectory;
     });

@@ -1,8 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-#if !RELEASED
 using Orleans.Clustering.Gossip;
-#endif
 
 namespace Gossip.SiloProgram.Shop;
 
@@ -55,14 +53,12 @@ internal sealed class Verbs(IServiceProvider services)
         Verb.StopLedgerCalls => await _ledgers.StopAsync(),
         Verb.PlaceGrains => await _traffic.PlaceAsync(tag: ""),
         Verb.PlaceGrainsByKey => await _traffic.PlaceAsync(ShopProtocol.Tag),
-#if !RELEASED
         Verb.Send => await SendAsync(),
         Verb.ListCordons => new Cordons(services).List(),
         Verb.Cordon => await new Cordons(services).CordonAsync(argument),
         Verb.Drain => await new Cordons(services).DrainAsync(argument),
         Verb.CopyRemindersIn => await CopyRemindersAsync(ReminderHome.Database, ReminderHome.GossipStore),
         Verb.CopyRemindersOut => await CopyRemindersAsync(ReminderHome.GossipStore, ReminderHome.Database),
-#endif
         Verb.FillCarts => await CountAsync<ICart>(static cart => cart.FillAsync()),
         Verb.SaveCarts => await CountAsync<ICart>(static cart => cart.SaveAsync()),
         Verb.CountSavedCarts => await CountAsync<ISavedCart>(static cart => cart.HasItemsAsync()),
@@ -82,7 +78,6 @@ internal sealed class Verbs(IServiceProvider services)
         return string.Join(' ', silos.Select(static silo => silo.Endpoint.Address.ToString()).Order(StringComparer.Ordinal));
     }
 
-#if !RELEASED
     private async Task<object> SendAsync()
     {
         var result = await services.GetRequiredService<IGossipMessaging>().SendAsync(Target.Silos(ShopProtocol.Tag), new Price(3));
@@ -95,7 +90,6 @@ internal sealed class Verbs(IServiceProvider services)
         await copy.RunAsync(mayRemove: copy.ToRemove);
         return copy.ToString();
     }
-#endif
 
     private async Task<int> CountAsync<TGrain>(Func<TGrain, Task<bool>> call)
         where TGrain : IGrainWithIntegerKey
