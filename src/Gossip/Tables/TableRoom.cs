@@ -23,7 +23,7 @@ internal static class TableRoom
                 "The table's size in bytes",
                 table.SizeInBytes + growth,
                 TableLimits.MaxApplicationBytes,
-                "Remove defunct rows with CleanupDefunctAsync, or store less in each row.");
+                "Keep larger data in the store, store less in each row, or remove defunct rows with CleanupDefunctAsync.");
         }
     }
 

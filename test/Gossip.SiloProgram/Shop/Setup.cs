@@ -92,6 +92,5 @@ internal static class Setup
         options.ServiceId = voter.Configuration["Orleans:ServiceId"]!;
         options.AllowClusterRename = true;
         options.Table ??= new TableOptions();
-        options.Table.DataDirectory = DataDirectory;
     });
 }

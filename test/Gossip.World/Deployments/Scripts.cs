@@ -61,6 +61,8 @@ internal static class Scripts
         ["stop-together-beside-drain"] = On(Copies.Three, ThreeVoters.DrainWhileAllStopAsync, ThreeVoters.AddLastWriter),
         ["stop-together-of-two"] = On(TwoDisks.Pair, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
         ["stop-in-turn"] = On(Copies.Three, TwoDisks.SaveInTurnAsync, ThreeVoters.AddLastWriter),
+        ["stop-two-of-three"] = On(Copies.Three, TwoDisks.StopTwoOfThreeAsync, ThreeVoters.AddLastWriter),
+        ["worker-beside-two-disks"] = On(TwoDisks.Pair, TwoDisks.JoinFewDisksAsync),
         ["workers-stop-last"] = On(Copies.Three, TwoDisks.StopWorkersLastAsync),
         ["entries-without-directories"] = On(new(3, Seeds: 3), TwoDisks.WriteWithoutDirectoriesAsync),
         ["lock-through-full-restart"] = On(new(3, Seeds: 3), FullRestarts.HoldLockMeanwhileAsync),

@@ -218,7 +218,9 @@ internal static class ThreeVoters
     public static void AddLastWriter(IServiceCollection services) =>
         services.AddSingleton<LastWriter>().AddHostedService(static provider => provider.GetRequiredService<LastWriter>());
 
-    public static void SaveAtStop(Deployment cluster, Instance instance) => instance.Process.Get<LastWriter>().Work = () => DemandWriteAsync(cluster, instance);
+    public static void SaveAtStop(Deployment cluster, Instance instance) => WorkAtStop(instance, () => DemandWriteAsync(cluster, instance));
+
+    public static void WorkAtStop(Instance instance, Func<Task> work) => instance.Process.Get<LastWriter>().Work = work;
 
     public static async Task StopInTimeAsync(Deployment cluster, Instance instance, double seconds)
     {

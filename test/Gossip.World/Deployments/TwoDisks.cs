@@ -35,6 +35,38 @@ internal static class TwoDisks
         await DemandCountAsync(cluster[0], cluster.Layout.Nodes, "saved");
     }
 
+    /// <summary>Two of three nodes stop at almost the same time, and one may be slow to finish its work. The third must go on alone.</summary>
+    public static async Task StopTwoOfThreeAsync(Deployment cluster)
+    {
+        foreach (var (gap, work) in new[] { (0.0, 0.0), (0, 3), (0.5, 0), (1, 0), (1, 3), (1.4, 0), (2, 0) })
+        {
+            var (first, second) = (cluster[2], cluster[1]);
+            ThreeVoters.WorkAtStop(second, () => cluster.World.PassAsync(work));
+            var stopping = ThreeVoters.StopInTimeAsync(cluster, first, seconds: gap + work + 4);
+            await cluster.World.PassAsync(gap);
+            await Task.WhenAll(stopping, ThreeVoters.StopInTimeAsync(cluster, second, seconds: work + 4));
+
+            await cluster[0].Node.Store.IncrementAsync("kept");
+            await cluster.ScaleAsync(cluster.Layout.Nodes);
+            await Recovery.DemandWorkingAsync(cluster);
+            await cluster.World.PassAsync(5);
+        }
+    }
+
+    /// <summary>A node without a directory has no vote beside too few disks, so it must not be Healthy as if it had one.</summary>
+    public static async Task JoinFewDisksAsync(Deployment cluster)
+    {
+        var worker = cluster.StartUnlisted(disk: null, votes: true);
+        cluster.Registers.Add(worker);
+        await cluster.World.PassAsync(5);
+        if (!(await worker.Node.GetTableStatusAsync()).Diagnosis.Contains("Table.Votes", StringComparison.Ordinal))
+        {
+            throw new ViolationException("advice", $"{worker} does not say that it cannot vote");
+        }
+
+        await worker.StopAsync();
+    }
+
     /// <summary>Workers without a directory join, and stop last. The nodes with one must resume without them.</summary>
     public static async Task StopWorkersLastAsync(Deployment cluster)
     {
@@ -67,13 +99,27 @@ internal static class TwoDisks
             await using var held = await node.Locks.AcquireAsync("owner");
             await node.Store.SetAsync("bound", "x", new SetOptions { BoundTo = held });
             await node.Store.SetAsync("brief", "x", new SetOptions { TimeToLive = TimeSpan.FromMinutes(1) });
+            await node.Store.SetAsync("rate", 0L, new SetOptions { TimeToLive = TimeSpan.FromMinutes(1) });
+            await node.Store.IncrementAsync("rate");
             await DemandRefusalAsync(node.Store.SetAsync("lasting", "x"));
             await DemandRefusalAsync(node.Store.IncrementAsync("lasting"));
         }
 
+        await DemandRefusalAsync(WriteAtOnceAsync(cluster.StartClient()));
         cluster.AcceptsLoss = true;
         await cluster.RollAsync(surges: false);
         await cluster.World.PassAsync(3);
+        await client.Node.Store.SetAsync("lasting", "x");
+    }
+
+    /// <summary>Writes as the tool does, before the node has heard of the store's voters.</summary>
+    private static async Task WriteAtOnceAsync(NodeProcess client)
+    {
+        while (!client.IsRunning)
+        {
+            await client.PassAsync(0.001);
+        }
+
         await client.Node.Store.SetAsync("lasting", "x");
     }
 

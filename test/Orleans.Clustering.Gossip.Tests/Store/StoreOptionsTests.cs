@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.LeaseProviders;
 using Orleans.Storage;
 using Xunit;
@@ -100,6 +101,16 @@ public sealed class StoreOptionsTests
 
         Assert.Equal(isValid, error is null);
         Assert.True(isValid || error!.Message.Contains("Gossip:Table:AcceptLoss", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Former_setting_of_reminders_names_its_successor()
+    {
+        using var host = Host(static silo => silo.UseGossipReminders(), (Provider, "Gossip"), ("Orleans:Reminders:AcceptLoss", "true"));
+
+        var error = Assert.Throws<OptionsValidationException>(() => host.Services.GetRequiredService<IOptions<ClusterOptions>>().Value);
+
+        Assert.Contains("Remove it, and set Gossip:Table:AcceptLoss", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -87,6 +87,15 @@ internal sealed class VoterSelection(AgreementSetup setup)
             self = setup.IsDurable ? self : default;
         }
 
+        if (states.ContainsValue(VoterState.Departed))
+        {
+            // A voter that meant to stop with its vote would ignore the change, which would then never complete.
+            var stopping = configuration.Acceptors.Where(voter => NoticeOf(voter) is { IsStopping: true, IsDurable: true }).ToList();
+            stopping.ForEach(voter => states[voter] = VoterState.Departed);
+            candidates.RemoveAll(candidate => stopping.Contains(candidate.Acceptor));
+            answering.RemoveAll(candidate => stopping.Contains(candidate.Acceptor));
+        }
+
         var counted = onlyDisksVote ? peers.Where(static peer => peer.Value.Notice is not { IsDurable: false }).ToDictionary() : peers;
         var remaining = Departures.CountRemaining(now, states, counted, self);
         if (preferred?.Acceptors.Length is { } size and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == size)
@@ -107,6 +116,8 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
         // With no other change to make, a candidate that did not answer is tried again. That is harmless, because writes go on during the attempt.
         return answering.Count < candidates.Count ? VoterPolicy.Decide(configuration, states, candidates, remaining, rules) : null;
+
+        AgreementNotice? NoticeOf(AcceptorId voter) => voter == setup.Acceptor ? ownNotice : peers.GetValueOrDefault(voter.Node)?.Notice;
     }
 
     private bool HasVoterOnDisk(Configuration voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>

@@ -13,17 +13,48 @@ internal sealed class LossGuard(INodeContext node)
     private volatile Finding? _last;
 
     /// <exception cref="InvalidOperationException">The write has such an entry.</exception>
-    public void Check(WriteStore write, Configuration? voters)
+    public async ValueTask CheckAsync(CoordinationHost host, WriteStore write, CancellationToken cancellationToken)
     {
-        if (voters is not null && write.Edits.FirstOrDefault(IsLasting) is { } edit && WouldBeLost(voters))
+        if (!write.Edits.Any(MayLast))
         {
-            throw new InvalidOperationException(
-                $"Nothing was written: no member has a data directory, so the entry '{UntrustedText.Clean(edit.Key, UntrustedText.MaxQuoted)}' would be "
-                + "lost when all nodes stop. Set Table.DataDirectory on the members, give the entry a TimeToLive, or set Table.AcceptLoss.");
+            return;
+        }
+
+        if (host.Agreement.Voters is null)
+        {
+            // A node that has just started learns the voters from its first answer.
+            await host.Reads.ReadAsync(new ReadQuestion(ReadKind.Version), cancellationToken).ConfigureAwait(false);
+        }
+
+        if (host.Agreement.Voters is not { } voters || !WouldBeLost(voters))
+        {
+            return;
+        }
+
+        foreach (var edit in write.Edits.Where(MayLast))
+        {
+            if (edit is SetEntry || !await EndsByItselfAsync(host, write, edit.Key, cancellationToken).ConfigureAwait(false))
+            {
+                throw new InvalidOperationException(
+                    $"The entry '{UntrustedText.Clean(edit.Key, UntrustedText.MaxQuoted)}' was not written: no member has a data directory, so it would be "
+                    + "lost when all nodes stop. Set Table.DataDirectory or Table.AcceptLoss on the members. An entry with a TimeToLive needs neither.");
+            }
         }
     }
 
-    private static bool IsLasting(StoreEdit edit) => edit is AddToEntry or SetEntry { BoundTo: 0, TimeToLive.Ticks: 0 };
+    private static bool MayLast(StoreEdit edit) => edit is AddToEntry or SetEntry { BoundTo: 0, TimeToLive.Ticks: 0 };
+
+    /// <summary>Whether a counter expires or belongs to a lock. An increment keeps that, from the stored entry or from the same write.</summary>
+    private static async Task<bool> EndsByItselfAsync(CoordinationHost host, WriteStore write, string key, CancellationToken cancellationToken)
+    {
+        if (write.Edits.Any(edit => edit is SetEntry && edit.Key == key))
+        {
+            return true;
+        }
+
+        var answer = await host.Reads.ReadAsync(new ReadQuestion(ReadKind.Entry, key), cancellationToken).ConfigureAwait(false);
+        return answer.Entries is [not { BoundTo: 0, Expires.Ticks: 0 }];
+    }
 
     private static AgreementNotice? NoticeOf(ClusterMember? member) => member is null ? null : PeerDirectory.ReadNotice(member, NodeTable.Role.Keys.Notice);
 
