@@ -62,6 +62,8 @@ internal static class Scripts
         ["stop-together-of-two"] = On(TwoDisks.Pair, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
         ["stop-in-turn"] = On(Copies.Three, TwoDisks.SaveInTurnAsync, ThreeVoters.AddLastWriter),
         ["stop-two-of-three"] = On(Copies.Three, TwoDisks.StopTwoOfThreeAsync, ThreeVoters.AddLastWriter),
+        ["stop-some-of-three"] = On(Copies.Three, TwoDisks.StopSomeAsync, ThreeVoters.AddLastWriter),
+        ["stop-some-of-five"] = On(new(5, Seeds: 3, Directories.All), TwoDisks.StopSomeAsync, ThreeVoters.AddLastWriter),
         ["worker-beside-two-disks"] = On(TwoDisks.Pair, TwoDisks.JoinFewDisksAsync),
         ["workers-stop-last"] = On(Copies.Three, TwoDisks.StopWorkersLastAsync),
         ["entries-without-directories"] = On(new(3, Seeds: 3), TwoDisks.WriteWithoutDirectoriesAsync),

@@ -53,6 +53,29 @@ internal static class TwoDisks
         }
     }
 
+    /// <summary>Any number of nodes stop within seconds, and take their time to finish. Those that stay must go on.</summary>
+    public static async Task StopSomeAsync(Deployment cluster)
+    {
+        var random = cluster.World.Random;
+        for (var round = 0; round < 4; round++)
+        {
+            var stopping = cluster.Wanted.OrderBy(_ => random.NextUInt64()).Take(2 + random.Next(cluster.Layout.Nodes - 2)).ToList();
+            var staying = cluster.Wanted.Except(stopping).First();
+            await Task.WhenAll(stopping.Select(async instance =>
+            {
+                var work = random.Next(2) * random.NextDouble() * 3;
+                ThreeVoters.WorkAtStop(instance, () => cluster.World.PassAsync(work));
+                await cluster.World.PassAsync(random.NextDouble() * 3);
+                await ThreeVoters.StopInTimeAsync(cluster, instance, seconds: 8);
+            }));
+
+            await staying.Node.Store.IncrementAsync("kept");
+            await cluster.ScaleAsync(cluster.Layout.Nodes);
+            await Recovery.DemandWorkingAsync(cluster);
+            await cluster.World.PassAsync(5);
+        }
+    }
+
     /// <summary>A node without a directory has no vote beside too few disks, so it must not be Healthy as if it had one.</summary>
     public static async Task JoinFewDisksAsync(Deployment cluster)
     {
