@@ -18,6 +18,7 @@ internal static class Scripts
         ["succession-without-any-copy-in-memory"] = On(new(4, Seeds: 3), static cluster => EmptyVoters.LoseMemoriesAsync(cluster, returning: 2)),
         ["succession-beside-two-workers"] = On(new(5, Seeds: 3), static cluster => EmptyVoters.LoseMemoriesAsync(cluster, returning: 3)),
         ["restarts-with-unset-clock"] = On(new(3, Seeds: 3), RestartWithUnsetClockAsync),
+        ["client-outlives-refuters"] = On(new(5, Seeds: 1, Directories.All), LoseRefutersBesideClientsAsync),
         ["client-outlives-accuser"] = On(new(4, Seeds: 3), LoseAccuserBesideClientAsync),
         ["client-outlives-clock"] = On(new(1, Seeds: 1, Directories.All), SetClockBackBesideClientAsync),
         ["cut-link"] = On(new(3, Seeds: 3), static cluster => cluster.Faults.CutAsync([1], [2], 30)),
@@ -295,6 +296,26 @@ internal static class Scripts
         var cut = cluster.CutOffAsync([accuser], 21);
         await cluster.World.PassAsync(20);
         await Task.WhenAll(cluster.CrashAsync(accuser), cut);
+    }
+
+    /// <summary>The clients reach both sides of a partition, so only they hear how the far side refutes its death. That side then crashes.</summary>
+    private static async Task LoseRefutersBesideClientsAsync(Deployment cluster)
+    {
+        var clients = Enumerable.Range(0, 6).Select(_ => cluster.StartClient()).ToList();
+        await cluster.World.PassAsync(3);
+        List<Instance> far = [.. cluster.Wanted.Skip(2)];
+        var ids = far.ConvertAll(static instance => instance.Node.Id);
+        var cut = cluster.CutOffAsync(far, 15);
+        await cluster.World.PassAsync(14);
+        await Task.WhenAll([.. far.Select(cluster.CrashAsync), cut]);
+
+        await cluster.World.PassAsync(20);
+        if (clients.Find(client => client.Node.View.Present.Any(member => ids.Contains(member.Id))) is { } misled)
+        {
+            throw new ViolationException("recovery", $"{misled} still lists a member that has crashed");
+        }
+
+        await Task.WhenAll(far.Select(cluster.StartAsync));
     }
 
     private static async Task RecoverBesideSlowStoreAsync(Deployment cluster)

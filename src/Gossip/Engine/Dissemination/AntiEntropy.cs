@@ -53,7 +53,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     private NodeEndpoint _gapPeer;
     private byte? _gapVersion;
 
-    /// <summary>On a client, the present members that its contact does not know. <see cref="ClientContact"/> takes them out.</summary>
+    /// <summary>On a client, the present members that its contact does not know, or knows as dead. <see cref="ClientContact"/> takes them out.</summary>
     public HashSet<NodeId> UnknownToContact { get; } = [];
 
     public Instant NextDeadline => _gapPeer.IsNone ? _nextPeriodic : Instant.Min(_nextPeriodic, _earliestGapExchange);
@@ -213,7 +213,8 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     {
         foreach (var member in _toSend)
         {
-            if (member.IsPresent && member.Slot != MemberTable.LocalSlot && theirs[member].Subject.Id.IsNone)
+            var isAbsentThere = theirs[member] is { Subject.Id.IsNone: true } or { State: MemberState.Dead };
+            if (member.IsPresent && member.Slot != MemberTable.LocalSlot && isAbsentThere)
             {
                 UnknownToContact.Add(member.Id);
             }

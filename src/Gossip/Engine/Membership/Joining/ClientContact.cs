@@ -146,7 +146,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
 
     /// <summary>
     /// Pings the members that the contact does not know, and forgets those that do not answer. They may belong to a cluster that has restarted with only
-    /// some of its addresses, so that no member will ever report their deaths.
+    /// some of its addresses, so that no member will ever report their deaths. Or only this client has heard them refute a death, behind a partition.
     /// </summary>
     private void CheckUnknown()
     {
