@@ -11,25 +11,26 @@ internal static class UsualRates
     {
         ["deployments"] = new()
         {
-            [Excuse.LostMajority] = 120,
+            [Excuse.LostMajority] = 215,
+            [Excuse.RemedyLacksWrites] = 125,
             [Excuse.MemoryLost] = 115,
-            [Excuse.MissedAfterFailure] = 85,
-            [Excuse.SecondTable] = 80,
-            [Excuse.RemedyLacksWrites] = 60,
-            [Excuse.SuccessorLacksWrites] = 20,
-            [Excuse.TwoClusters] = 12,
-            [Excuse.HolderInEachStore] = 3,
+            [Excuse.MissedAfterFailure] = 80,
+            [Excuse.SecondTable] = 50,
+            [Excuse.SuccessorLacksWrites] = 12,
+            [Excuse.DisksAway] = 8,
+            [Excuse.TwoClusters] = 6,
+            [Excuse.HolderInEachStore] = 4,
         },
         ["checklist"] = new()
         {
             [Excuse.LostMajority] = 235,
-            [Excuse.RemedyLacksWrites] = 105,
+            [Excuse.RemedyLacksWrites] = 120,
         },
         ["pods"] = new()
         {
-            [Excuse.MemoryLost] = 220,
-            [Excuse.LostMajority] = 40,
-            [Excuse.RemedyLacksWrites] = 35,
+            [Excuse.MemoryLost] = 200,
+            [Excuse.LostMajority] = 70,
+            [Excuse.RemedyLacksWrites] = 45,
             [Excuse.SuccessorLacksWrites] = 15,
             [Excuse.SecondTable] = 4,
         },
