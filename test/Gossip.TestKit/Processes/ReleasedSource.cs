@@ -36,7 +36,8 @@ internal static class ReleasedSource
         {
             await ExtractAsync(commit, source);
             Copy(files, program);
-            await DemandAsync("dotnet", "build", program, "-maxcpucount:1", "-p:RunAnalyzers=false", "-p:IsInRelease=true", "-v:q", "-tl:off");
+            string[] properties = ["-p:RunAnalyzers=false", "-p:IsInRelease=true", $"-p:IsInOlderVersion={commit != Last}"];
+            await DemandAsync("dotnet", ["build", program, "-maxcpucount:1", "-v:q", "-tl:off", .. properties]);
             await File.WriteAllTextAsync(mark, "");
         }
 

@@ -62,8 +62,8 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Fact]
     public void Usual_rates_allow_chance_but_not_a_multiple()
     {
-        Assert.InRange(UsualRates.FindHighestCount("deployments", Excuse.LostMajority, runs: 100), 24, 35);
-        Assert.InRange(UsualRates.FindHighestCount("deployments", Excuse.LostMajority, runs: 1000), 160, 200);
+        Assert.InRange(UsualRates.FindHighestCount("deployments", Excuse.MemoryLost, runs: 100), 24, 35);
+        Assert.InRange(UsualRates.FindHighestCount("deployments", Excuse.MemoryLost, runs: 1000), 160, 200);
         Assert.Equal(3, UsualRates.FindHighestCount("laptops", Excuse.LostMajority, runs: 100));
     }
 

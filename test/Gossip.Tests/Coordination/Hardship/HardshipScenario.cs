@@ -20,7 +20,6 @@ public abstract class HardshipScenario : IAsyncLifetime
     private static readonly TimeSpan Lease = NodeSetup.LeaseTime;
     private static readonly TimeSpan TwoSeconds = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan DurableVoterTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan SpareVoterTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The time for gossip to find a node dead, and for a coordinator to give up on a spare node that it cannot reach.</summary>
     private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(10 + 15);
@@ -39,7 +38,7 @@ public abstract class HardshipScenario : IAsyncLifetime
 
     private protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>Three voters have data directories, and two spare nodes have none.</summary>
+    /// <summary>Three nodes vote, and two are spare. All have data directories.</summary>
     [Fact]
     [Long]
     public async Task Locks_and_voters_keep_their_times()
@@ -77,7 +76,7 @@ public abstract class HardshipScenario : IAsyncLifetime
 
         // The table's coordinator need not be the holder, and may seat the node behind the cut link. That voter is cut off from the moment the seat was free.
         var cutOffBefore = Links is not null && spare == _nodes[4] ? Stopwatch.GetElapsedTime(killedAt, pausedAt) - DurableVoterTimeout : TimeSpan.Zero;
-        await FocusAsync(holder: second, voter: await VoterIsReplacedAsync(spare, pausedAt, SpareVoterTimeout, cutOffBefore));
+        await FocusAsync(holder: second, voter: await VoterIsReplacedAsync(spare, pausedAt, DurableVoterTimeout, cutOffBefore));
 
         await third.DoAsync("hold");
         await LockIsKeptAsync(second, third);
@@ -162,7 +161,7 @@ public abstract class HardshipScenario : IAsyncLifetime
         await AddAsync(durable, i => setup with { Votes = true, Directory = _cluster.DirectoryOf(i) });
         await Awaiting.UntilAsync(async () => (await _observer.GetTableStatusAsync(Token)).Acceptors
             .Count(static voter => voter.State == TableAcceptorState.Serving) == VoterPolicy.SizeFor(durable));
-        await AddAsync(spare, _ => setup with { Votes = sparesVote });
+        await AddAsync(spare, i => setup with { Votes = sparesVote, Directory = sparesVote ? _cluster.DirectoryOf(durable + i) : null });
 
         Task AddAsync(int count, Func<int, NodeSetup> setupOf)
         {
