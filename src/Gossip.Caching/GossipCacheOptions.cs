@@ -25,10 +25,16 @@ public sealed class GossipCacheOptions
     public int Copies { get; set; } = 2;
 
     /// <summary>
-    /// How long a call may wait for other nodes before it throws <see cref="GossipCacheException"/>. It should be longer than the 5 s that a tie
-    /// between two nodes can take. Greater than zero, and at most one hour. Default: 10 s.
+    /// How long a call may wait for other nodes before it throws <see cref="GossipCacheException"/>. It should be longer than the 5 s that the loss
+    /// of a node can take. Greater than zero, and at most one hour. Default: 10 s.
     /// </summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// Whether each side of a network partition may go on, so that one side can serve values that the other has removed. The cache then needs no
+    /// restart after the loss of half or more of its machines. Do not set it for sessions. Give all nodes the same value. Default: false.
+    /// </summary>
+    public bool AllowStaleValues { get; set; }
 
     internal static long DefaultBytes(long memoryLimit) => Math.Clamp(memoryLimit / 4, MinBytes, 256 << 20);
 }

@@ -47,6 +47,7 @@ public static class GossipCacheServiceCollectionExtensions
                 options.MaxBytes = section.Size(nameof(options.MaxBytes)) ?? options.MaxBytes;
                 options.Copies = section.Number(nameof(options.Copies)) ?? options.Copies;
                 options.Timeout = section.Time(nameof(options.Timeout)) ?? options.Timeout;
+                options.AllowStaleValues = section.Flag(nameof(options.AllowStaleValues)) ?? options.AllowStaleValues;
             })
             .Validate(static options => options.MaxBytes >= GossipCacheOptions.MinBytes, "GossipCache:MaxBytes must be at least 8MiB.")
             .Validate(static options => options.Copies is >= 1 and <= GossipCacheOptions.MaxCopies, "GossipCache:Copies must be from 1 to 8.")

@@ -261,7 +261,8 @@ internal sealed class ClusterCache(
             throw Fail("The cache cannot be used, because the gossip node has left the cluster or has stopped.", error);
         }
 
-        if (waited >= timeout)
+        // An outage can last until an operator ends it. Each call would hold up a request, also one that can compute its value.
+        if (waited >= timeout || manager.Outage >= timeout)
         {
             var cause = CacheHealth.Of(manager).Description ?? error?.Message
                 ?? "A node that owns the key has no lease. See the health check gossip-cache on the other nodes.";

@@ -21,8 +21,4 @@ internal static partial class HybridLog
 
     [LoggerMessage(906, LogLevel.Error, "HybridCache cannot deserialize a {Type}. Check its serializer, and use another key if the type has changed.")]
     public static partial void NotDeserialized(this ILogger logger, Type type, Exception error);
-
-    [LoggerMessage(907, LogLevel.Warning,
-        "The keyed HybridCache '{Name}' can serve values that other nodes have removed. Call AddGossipCache after AddKeyedHybridCache.")]
-    public static partial void NotReplaced(this ILogger logger, object? name);
 }

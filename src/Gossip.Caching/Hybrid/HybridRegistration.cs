@@ -19,7 +19,7 @@ internal static class HybridRegistration
         services.TryAddSingleton(static provider => new LocalCopies(
             provider.GetRequiredService<ClusterCache>(),
             provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<IOptions<GossipCacheOptions>>().Value.MaxBytes,
+            provider.GetRequiredService<IOptions<GossipCacheOptions>>().Value,
             provider.GetRequiredService<IOptions<MemoryCacheOptions>>().Value.SizeLimit));
         services.AddHostedService(provider => new OrderCheck(services, provider));
         foreach (var service in services.Where(IsDefault).ToList())
@@ -73,7 +73,7 @@ internal static class HybridRegistration
         public void PostConfigure(string? name, HybridCacheOptions options) => Name = name;
     }
 
-    /// <summary>The last registration of a key wins, so a keyed cache that is added later can only be reported.</summary>
+    /// <summary>The last registration of a key wins, so a keyed cache that is added later can only be refused.</summary>
     private sealed class OrderCheck(IServiceCollection services, IServiceProvider provider) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
@@ -82,7 +82,9 @@ internal static class HybridRegistration
             {
                 if (service.IsKeyedService && IsDefault(service) && OptionsOf(provider, service).DistributedCacheServiceKey is null)
                 {
-                    Logger(provider).NotReplaced(service.ServiceKey);
+                    throw new InvalidOperationException(
+                        $"The keyed HybridCache '{service.ServiceKey}' would serve values that other nodes have removed. "
+                            + "Call AddGossipCache after AddKeyedHybridCache.");
                 }
             }
 

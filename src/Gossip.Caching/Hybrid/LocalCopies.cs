@@ -27,6 +27,7 @@ internal sealed class LocalCopies : IDisposable
     private readonly TimeProvider _time;
     private readonly long _maxBytes;
     private readonly long _maxSize;
+    private readonly bool _allowsStaleValues;
     private LinkedList<Copy> _evictionOrder = new();
     private DateTimeOffset _swept;
     private long _bytes;
@@ -35,13 +36,14 @@ internal sealed class LocalCopies : IDisposable
 
     /// <param name="cache">The source of terms and invalidations.</param>
     /// <param name="time">The application's clock.</param>
-    /// <param name="cacheBytes">The memory of the whole cache on this node.</param>
+    /// <param name="options">The options of the whole cache on this node.</param>
     /// <param name="sizeLimit">The limit for the serialized sizes alone.</param>
-    public LocalCopies(ClusterCache cache, TimeProvider time, long cacheBytes, long? sizeLimit)
+    public LocalCopies(ClusterCache cache, TimeProvider time, GossipCacheOptions options, long? sizeLimit)
     {
         _cache = cache;
         _time = time;
-        _maxBytes = Math.Max(cacheBytes / 4, MinBytes);
+        _maxBytes = Math.Max(options.MaxBytes / 4, MinBytes);
+        _allowsStaleValues = options.AllowStaleValues;
         _maxSize = sizeLimit ?? long.MaxValue;
         cache.Invalidated += Invalidate;
     }
@@ -81,14 +83,13 @@ internal sealed class LocalCopies : IDisposable
     /// <param name="value">The value.</param>
     /// <param name="lifetime">How long the copy may be served.</param>
     /// <param name="ownWrites">The number of invalidations that storing this value has caused.</param>
-    /// <param name="isLocalOnly">Whether the value is stored at no owner, and is therefore kept even without a lease.</param>
+    /// <param name="isLocalOnly">Whether the value is stored at no owner.</param>
     public void Keep(KeyWatch watch, HybridValue value, TimeSpan lifetime, int ownWrites = 0, bool isLocalOnly = false)
     {
         var copy = new Copy(watch.Key, value, _cache.Term, _time.GetUtcNow(), lifetime);
         lock (_lock)
         {
-            var mayKeep = copy.Term != 0 || isLocalOnly;
-            if (mayKeep && watch.IsUnchanged(copy.Term, value.Tags, ownWrites))
+            if (MayKeep(copy, isLocalOnly) && watch.IsUnchanged(copy.Term, value.Tags, ownWrites))
             {
                 Add(copy);
             }
@@ -104,7 +105,10 @@ internal sealed class LocalCopies : IDisposable
         lock (_lock)
         {
             InvalidateKey(key);
-            Add(copy);
+            if (MayKeep(copy, isLocalOnly: true))
+            {
+                Add(copy);
+            }
         }
 
         Report();
@@ -130,6 +134,9 @@ internal sealed class LocalCopies : IDisposable
             index.Remove(name);
         }
     }
+
+    /// <summary>A node without a lease misses the removals of other nodes.</summary>
+    private bool MayKeep(Copy copy, bool isLocalOnly) => copy.Term != 0 || (isLocalOnly && _allowsStaleValues);
 
     private void Invalidate(string name)
     {

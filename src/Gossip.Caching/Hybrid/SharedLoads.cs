@@ -27,8 +27,7 @@ internal sealed class SharedLoads(ClusterCache cache, LocalCopies copies)
             }
 
             // Without a lease, an earlier load may have missed a removal. Its callers share a second load, which begins after their calls.
-            var isTrusted = load.Watch.Term != 0 || id.Flags.HasFlag(HybridCacheEntryFlags.DisableDistributedCache);
-            if (isTrusted && !load.Watch.IsAnyRemoved(value.Tags))
+            if (load.Watch.Term != 0 && !load.Watch.IsAnyRemoved(value.Tags))
             {
                 return value;
             }

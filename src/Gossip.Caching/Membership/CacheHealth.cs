@@ -20,15 +20,21 @@ internal static class CacheHealth
     {
         var table = membership.Table;
         var relevant = membership.Peers.Where(peer => table is null || table.HasNode(peer.Node));
-        var names = relevant.Where(static peer => peer.IsSuspect).Select(static peer => peer.Node.Id.DisplayName).ToList();
-        return names.Count == 0 ? null : $"These nodes are slow or not responding: {string.Join(", ", names)}. Run 'gossip doctor' to find the cause.";
+        var names = NamesOf(relevant.Where(static peer => peer.IsSuspect));
+        return names.Length == 0 ? null : $"These nodes are slow or not responding: {names}. Run 'gossip doctor' to find the cause.";
     }
+
+    private static string NamesOf(IEnumerable<Peer> peers) => string.Join(", ", peers.Select(static peer => peer.Node.Id.DisplayName));
 
     private static HealthCheckResult Of(CacheMembership membership)
     {
         var blame = DescribeSuspects(membership);
         return membership switch
         {
+            { OutageHeartbeats: >= CacheTiming.LostHeartbeats, AwaitsMissingNodes: true } => HealthCheckResult.Unhealthy(
+                $"This node's cache calls fail, because it cannot reach {NamesOf(membership.Peers.Where(static peer => peer.IsMissing))}, "
+                    + "where the cache may continue. Restore the connection, or start what has stopped. If those machines are lost, "
+                    + "restart all nodes that report this, which begins an empty cache."),
             { OutageHeartbeats: >= CacheTiming.LostHeartbeats } => HealthCheckResult.Unhealthy(
                 "This node cannot reach a majority of the cache's nodes, so its calls fail. "
                     + $"If they do not respond within a minute, it starts an empty cache. {blame}"),

@@ -69,6 +69,9 @@ internal sealed class MembershipManager(
 
     public bool HasEnded => node.State is GossipNodeState.Left or GossipNodeState.Stopped;
 
+    /// <summary>The time for which this node has been unable to use the cache, up to a minute.</summary>
+    public TimeSpan Outage => CacheTiming.Heartbeat * Read(static membership => membership.OutageHeartbeats);
+
     /// <summary>Completes at the next change of the table.</summary>
     public Task Changed => _changed.Task;
 
@@ -81,7 +84,7 @@ internal sealed class MembershipManager(
         {
             if (_membership?.Self != self)
             {
-                _membership = new CacheMembership(self, KeySpace.Hash(application), options.Copies);
+                _membership = new CacheMembership(self, KeySpace.Hash(application), options.Copies, options.AllowStaleValues);
             }
         }
     }

@@ -1,7 +1,7 @@
 namespace Gossip.Caching;
 
 /// <summary>The other nodes that run this application's cache, whether they are members of its table or not.</summary>
-internal sealed class PeerSet(NodeInstance self)
+internal sealed class PeerSet(NodeInstance self, bool allowsStaleValues)
 {
     private readonly Dictionary<NodeInstance, Peer> _peers = [];
 
@@ -16,6 +16,9 @@ internal sealed class PeerSet(NodeInstance self)
     public bool HasSuccessor => All.Any(static peer => !peer.Status.IsStopping && (peer.IsReachable || peer.IsPresent));
 
     public bool IsAnyServing => All.Any(static peer => peer.IsReachable && peer.Status.HasLease);
+
+    /// <summary>Whether an empty cache must not begin here, because a node beyond reach may serve the old one.</summary>
+    public bool ForbidsNewCache => !allowsStaleValues && All.Any(static peer => peer.IsMissing);
 
     public Peer GetOrAdd(NodeInstance node)
     {
@@ -35,11 +38,25 @@ internal sealed class PeerSet(NodeInstance self)
         {
             var peer = GetOrAdd(node);
             peer.OnPresence(now, presenceOf(node));
-            var isGone = !peer.IsPresent && !peer.IsReachable;
+            var isGone = !peer.IsPresent && !peer.IsReachable && (allowsStaleValues || !peer.IsMissing);
             if (isGone && table?.HasNode(node) != true)
             {
                 _peers.Remove(node);
             }
+        }
+    }
+
+    /// <summary>Notes that this node can use the cache of a table. Silent nodes that the table does not list have no part in it.</summary>
+    public void OnAvailable(PartitionTable table)
+    {
+        foreach (var peer in All)
+        {
+            peer.IsAwaited = peer.IsReachable;
+        }
+
+        foreach (var member in table.Members.Where(member => member.Node != self))
+        {
+            GetOrAdd(member.Node).IsAwaited = true;
         }
     }
 

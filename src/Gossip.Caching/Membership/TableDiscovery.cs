@@ -22,13 +22,13 @@ internal static class TableDiscovery
 
     /// <summary>Whether to stop waiting for a table of which no member is reachable.</summary>
     public static bool ShouldForget(PeerSet peers, PartitionTable table, int outageHeartbeats) =>
-        outageHeartbeats == CacheTiming.GiveUpHeartbeats || table.Members.All(member => IsGone(peers, member));
+        !peers.ForbidsNewCache && (outageHeartbeats == CacheTiming.GiveUpHeartbeats || table.Members.All(member => IsGone(peers, member)));
 
     /// <summary>Whether this node creates the first table. Of the nodes that search at the same time, that with the lowest id does.</summary>
     public static bool MayBootstrap(PeerSet peers, ulong ownId, int outageHeartbeats)
     {
         var awaitsAnnouncements = !peers.IsAlone && outageHeartbeats < CacheTiming.GraceHeartbeats;
-        return !awaitsAnnouncements && peers.All.All(peer => AllowsBootstrap(peer, ownId, outageHeartbeats));
+        return !awaitsAnnouncements && !peers.ForbidsNewCache && peers.All.All(peer => AllowsBootstrap(peer, ownId, outageHeartbeats));
     }
 
     private static bool IsGone(PeerSet peers, CacheMember member)

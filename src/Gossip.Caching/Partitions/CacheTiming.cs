@@ -9,7 +9,7 @@ internal static class CacheTiming
     /// <summary>The heartbeats after which a silent node is given up even if that costs entries, or may split the cache: 5 s.</summary>
     public const int LostHeartbeats = 25;
 
-    /// <summary>The heartbeats after which a node without a majority begins an empty cache: one minute.</summary>
+    /// <summary>The heartbeats after which a node without a majority begins an empty cache, unless that could be a second one: one minute.</summary>
     public const int GiveUpHeartbeats = 300;
 
     /// <summary>The heartbeats for which a node waits for statuses and announcements that may be in flight.</summary>

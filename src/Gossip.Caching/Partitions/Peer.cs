@@ -30,6 +30,11 @@ internal sealed class Peer(NodeInstance node)
     /// <summary>A bit for each heartbeat in the window, set if the peer was late.</summary>
     private uint _lateHeartbeats;
 
+    /// <summary>The peer votes for no table without this node before this time, on this node's clock.</summary>
+    private TimeSpan _grantEnd;
+
+    private int _heartbeatsSinceEnd;
+
     public NodeInstance Node => node;
 
     public Presence Presence { get; private set; }
@@ -49,8 +54,20 @@ internal sealed class Peer(NodeInstance node)
     /// <summary>When this node last came out of a pause in which the peer could have gone on without it.</summary>
     public TimeSpan PausedUntil { get; set; }
 
-    /// <summary>Whether the peer ended while in contact with this node. It then cannot be the other side of a split.</summary>
+    /// <summary>Whether the peer ended while it granted this node a lease. It then has not gone on without this node.</summary>
     public bool HasEndedInContact { get; private set; }
+
+    /// <summary>Whether the peer has ended so lately that members which this node cannot reach may still have leases from it.</summary>
+    public bool MayHaveLeftLeases => HasEndedInContact && _heartbeatsSinceEnd <= CacheTiming.SilentHeartbeats;
+
+    /// <summary>Whether the peer has ended so lately that its last status may still arrive, with a later table.</summary>
+    public bool HasJustEnded => HasEnded && _heartbeatsSinceEnd <= CacheTiming.GraceHeartbeats;
+
+    /// <summary>Whether the peer took part when this node could last use the cache, or has been in contact since. It may go on without this node.</summary>
+    public bool IsAwaited { get; set; }
+
+    /// <summary>Whether the peer may be serving the cache beyond this node's reach.</summary>
+    public bool IsMissing => (IsAwaited || IsPresent) && !IsReachable && !HasEnded;
 
     /// <summary>Whether the peer has acknowledged no status since this node's pause, and so may have removed this node.</summary>
     public bool MayHaveGoneOn => PausedUntil > Status.Echo;
@@ -87,7 +104,7 @@ internal sealed class Peer(NodeInstance node)
         }
         else if (!HasEndedInContact)
         {
-            HasEndedInContact = !MayHaveGoneOn && now - Status.Echo <= CacheTiming.Lost;
+            HasEndedInContact = now < _grantEnd;
         }
 
         Presence = presence;
@@ -110,7 +127,13 @@ internal sealed class Peer(NodeInstance node)
             _lateHeartbeats = 0; // the wait for the first status is no sign of slowness
         }
 
+        if (status.Grants)
+        {
+            _grantEnd = status.Echo + CacheTiming.Lease;
+        }
+
         Status = status;
+        IsAwaited = true;
         ReceivedAt = now;
         MissedHeartbeats = 0;
     }
@@ -132,5 +155,6 @@ internal sealed class Peer(NodeInstance node)
         var isLate = isStatusLate || isEchoLate || IsStarved(ownDelay);
         _lateHeartbeats = ((_lateHeartbeats << 1) | (isLate ? 1U : 0)) & Window;
         MissedHeartbeats = Math.Min(MissedHeartbeats + 1, CacheTiming.GiveUpHeartbeats);
+        _heartbeatsSinceEnd = HasEnded ? Math.Min(_heartbeatsSinceEnd + 1, CacheTiming.GiveUpHeartbeats) : 0;
     }
 }

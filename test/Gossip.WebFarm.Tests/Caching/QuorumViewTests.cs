@@ -16,7 +16,7 @@ public sealed class QuorumViewTests
             Judge("SSR", silence: 1, wasPaused: true),
             Judge("SRR", silence: 1, wasPaused: true),
             Judge("SR", silence: 1, wasPaused: true),
-            Judge("SA", silence: 1, wasPaused: true),
+            Judge("SA", silence: 1, wasPaused: true, allowsStaleValues: true),
             Judge("SA", silence: 1),
             Judge("SA", silence: 2),
         ];
@@ -27,15 +27,22 @@ public sealed class QuorumViewTests
     }
 
     [Theory]
-    [InlineData("AS", 4, "Waiting waits")]
-    [InlineData("AS", 5, "RestIsSilent goes on")]
+    [InlineData("AS", 60, "Minority waits")]
+    [InlineData("ASSA", 60, "Minority waits")]
     [InlineData("SR", 29, "RestIsRunning waits")]
     [InlineData("SR", 30, "RestIsSilent goes on")]
     [InlineData("SSRA", 2, "RestIsSilent goes on")]
-    [InlineData("ACSS", 2, "RestIsSilent goes on")]
+    [InlineData("SCA", 2, "Waiting waits")]
+    [InlineData("ACSS", 3, "RestIsSilent goes on")]
     [InlineData("CCS", 0, "RestIsSilent goes on")]
     [InlineData("SAA", 60, "Minority waits")]
     public void Wait_without_a_majority_depends_on_the_rest(string nodes, int silence, string expected) => Assert.Equal(expected, Judge(nodes, silence));
+
+    [Theory]
+    [InlineData(4, "Waiting waits")]
+    [InlineData(5, "RestIsSilent goes on")]
+    public void Younger_half_goes_on_later_if_values_may_be_stale(int silence, string expected) =>
+        Assert.Equal(expected, Judge("AS", silence, allowsStaleValues: true));
 
     /// <summary>Four members, of which the oldest judges. Each set has a bit for each member.</summary>
     [Theory]
@@ -83,7 +90,7 @@ public sealed class QuorumViewTests
         Assert.Equal(yields, new QuorumView(table, members[1], node => peers[node]).HasOlderRival(suspects[1]));
     }
 
-    private static string Judge(string nodes, int silence, bool wasPaused = false)
+    private static string Judge(string nodes, int silence, bool wasPaused = false, bool allowsStaleValues = false)
     {
         var members = Enumerable.Range(0, nodes.Length)
             .Select(static slot => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot))
@@ -95,6 +102,7 @@ public sealed class QuorumViewTests
         foreach (var member in table.In(~side))
         {
             var peer = peers[member.Node];
+            peer.OnStatus(TimeSpan.Zero, new NodeStatus { Grants = true }, table);
             peer.OnPresence(TimeSpan.Zero, Enum.GetValues<Presence>().Single(presence => $"{presence}"[0] == nodes[member.Slot]));
             peer.PausedUntil = wasPaused ? now : TimeSpan.Zero;
             for (var time = CacheTiming.Heartbeat; time <= now; time += CacheTiming.Heartbeat)
@@ -103,7 +111,7 @@ public sealed class QuorumViewTests
             }
         }
 
-        var quorum = new QuorumView(table, table.In(side).First(), node => peers[node]);
+        var quorum = new QuorumView(table, table.In(side).First(), node => peers[node], allowsStaleValues);
         var outcome = quorum.IsQuorum(side) ? "goes on" : "waits";
         return $"{quorum.Judge(side)} {outcome}";
     }

@@ -28,18 +28,28 @@ internal static class CacheScenarios
         ["four-to-two-in-a-pause"] = On(4, patience: null, PauseWhileOthersLeaveAsync),
         ["two-of-three-crash"] = On(3, Slow, static farm => Task.WhenAll(new[] { farm[0], farm[1] }.Select(unhealthy => farm.CrashAsync(unhealthy, 5)))),
         ["older-of-two-crashes"] = On(2, Slow, static farm => farm.CrashAsync(farm[0], 5)),
-        ["older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10)),
+        ["older-of-two-pauses"] = On(2, patience: null, static farm => DemandSameMembersAsync(farm.Running, farm.PauseAsync(farm[0], 70))),
+        ["stale-older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10), allowsStaleValues: true),
         ["younger-of-two-pauses"] = On(2, Slow, static farm => farm.PauseAsync(farm[1], 10)),
-        ["two-are-split"] = On(2, 5.5, static farm => SplitAsync(farm, [farm[0]], farm[1])),
-        ["two-and-two-are-split"] = On(4, patience: null, static farm => SplitAsync(farm, [farm[1], farm[2]], farm[3]), copies: 3),
-        ["four-are-split"] = On(4, 5.5, static farm => HalveAsync(farm, [farm[1], farm[2]]), copies: 3),
+        ["two-are-split"] = On(2, Slow, static farm => CacheSplits.OnlyOneSideServesAsync(farm, [farm[1]])),
+        ["four-are-split"] = On(4, patience: null, static farm => CacheSplits.OnlyOneSideServesAsync(farm, [farm[1], farm[2]]), copies: 3),
+        ["one-of-three-is-split"] = On(3, Slow, static farm => CacheSplits.OnlyOneSideServesAsync(farm, [farm[0]])),
+        ["newcomer-beside-minority"] = On(3, patience: null, CacheSplits.JoinMinorityAsync),
+        ["older-of-two-vanishes"] = On(2, patience: null, CacheSplits.RestartAfterLostMachineAsync),
+        ["crash-after-short-split"] = On(2, patience: null, CacheSplits.CrashAfterShortSplitAsync),
+        ["any-splits"] = CacheSplits.PlayRandomAsync,
+        ["stale-two-are-split"] = On(2, 5.5, static farm => SplitAsync(farm, [farm[0]], farm[1]), allowsStaleValues: true),
+        ["stale-two-and-two-are-split"] =
+            On(4, patience: null, static farm => SplitAsync(farm, [farm[1], farm[2]], farm[3]), copies: 3, allowsStaleValues: true),
+        ["stale-four-are-split"] = On(4, 5.5, static farm => HalveAsync(farm, [farm[1], farm[2]]), copies: 3, allowsStaleValues: true),
         ["older-of-two-starves"] = On(2, Slow, static farm => farm.StarveAsync([farm[0]], 10)),
         ["younger-of-two-starves"] = On(2, Slow, static farm => farm.StarveAsync([farm[1]], 10)),
         ["two-starve"] = On(2, Quick, static farm => DemandSameMembersAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
         ["three-starve"] = On(3, Quick, static farm => DemandSameMembersAsync(farm.Running, farm.StarveAsync(farm.Running, 20))),
         ["two-starve-and-one-crashes"] = On(2, Slow, StarveAndCrashAsync),
         ["statuses-of-two-hang"] = On(2, patience: null, static farm => DemandSameMembersAsync(farm.Running, farm.DelayStatusesAsync(15, 15, 15))),
-        ["statuses-of-two-are-blocked"] = On(2, patience: null, BlockStatusesAsync),
+        ["statuses-of-two-are-blocked"] = On(2, patience: null, static farm => farm.BlockStatusesAsync(70)),
+        ["stale-statuses-of-two-are-blocked"] = On(2, patience: null, BlockStatusesAsync, allowsStaleValues: true),
         ["statuses-of-three-are-late"] = On(3, patience: null, static farm => farm.DelayStatusesAsync(0, 2, 15)),
         ["all-are-slow"] = On(3, patience: null, static farm => Task.WhenAll(farm.Running.Select(process => farm.ThrottleAsync(process, 10)))),
         ["sign-out-behind-waiting-write"] = On(3, Slow, SignOutBehindWriteAsync),
@@ -47,7 +57,8 @@ internal static class CacheScenarios
         ["rival-coordinators"] = On(5, patience: null, CreateRivalCoordinatorsAsync),
         ["crash-beside-cut-link"] = On(3, patience: null, CrashBesideCutLinkAsync),
         ["two-of-five-fail"] = On(5, patience: null, FailTwoAsync),
-        ["majority-vanishes"] = On(3, patience: null, LoseMajorityAsync),
+        ["majority-vanishes"] = On(3, patience: null, CacheSplits.LoseMajorityAsync),
+        ["stale-majority-vanishes"] = On(3, patience: null, LoseMajorityAsync, allowsStaleValues: true),
     };
 
     /// <summary>Faults and deployments that overlap. At least two instances stay healthy.</summary>
@@ -78,14 +89,15 @@ internal static class CacheScenarios
     {
         var farm = new Farm(world) { Bug = bug };
         await farm.StartAsync(3);
-        await farm.CutOffAsync(farm.Running[0], 10);
+        await farm.CutOffAsync(farm.Running[0], 70);
         await farm.RollAsync();
         await farm.SettleAsync();
     }
 
-    private static Func<NodeWorld, Task> On(int count, double? patience, Func<Farm, Task> scenario, int copies = 2) => async world =>
+    private static Func<NodeWorld, Task> On(
+        int count, double? patience, Func<Farm, Task> scenario, int copies = 2, bool allowsStaleValues = false) => async world =>
     {
-        var farm = new Farm(world) { Copies = copies };
+        var farm = new Farm(world, allowsStaleValues) { Copies = copies };
         await farm.StartAsync(count);
         farm.Users.Patience = patience is { } seconds ? _ => seconds : null;
         await scenario(farm);
@@ -263,5 +275,5 @@ internal static class CacheScenarios
         Demand(CacheHealth.Of(last).Status == HealthStatus.Healthy, "the last node does not begin anew");
     }
 
-    private static void Demand(bool condition, string fault) => _ = condition ? 0 : throw new ViolationException("cache", fault);
+    public static void Demand(bool condition, string fault) => _ = condition ? 0 : throw new ViolationException("cache", fault);
 }

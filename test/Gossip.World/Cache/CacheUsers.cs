@@ -11,6 +11,8 @@ internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
     private const int BusyKeys = 12, RestingKeys = 150, Prices = 4;
     private const string Resting = "kept";
 
+    private static readonly HybridCacheEntryOptions LocalOnly = new() { Flags = HybridCacheEntryFlags.DisableDistributedCache };
+
     private readonly Dictionary<string, List<Write>> _writes = [];
 
     /// <summary>For each price: its version in the database, and the latest version whose removal from the cache has returned.</summary>
@@ -124,7 +126,8 @@ internal sealed class CacheUsers(NodeWorld world, Casualties casualties)
     private async Task ReadPriceAsync(NodeProcess process, int price)
     {
         var (start, announced) = (Now, _prices[price].Announced);
-        var version = await process.Get<HybridCache>().GetOrCreateAsync($"{price}", QueryAsync, tags: [$"{price}"]);
+        var options = price == 0 && !casualties.AllowsStaleValues ? LocalOnly : null;
+        var version = await process.Get<HybridCache>().GetOrCreateAsync($"{price}", QueryAsync, options, tags: [$"{price}"]);
         if (version >= announced || process.HasCrashed)
         {
             return;

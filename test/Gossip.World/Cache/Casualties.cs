@@ -2,8 +2,8 @@ using Gossip.Caching;
 
 namespace Gossip.World;
 
-/// <summary>Knows which nodes the faults have struck, and so where the cache's promises end: with all copies, with the majority, or in an even split.</summary>
-internal sealed class Casualties(NodeWorld world)
+/// <summary>Knows which nodes the faults have struck, and so where the cache's promises end: with all copies, the majority, or an allowed tie.</summary>
+internal sealed class Casualties(NodeWorld world, bool allowsStaleValues)
 {
     /// <summary>How long a node may still be expelled after its fault, and how long two halves need to meet.</summary>
     private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(5);
@@ -11,7 +11,10 @@ internal sealed class Casualties(NodeWorld world)
     private readonly Dictionary<NodeProcess, TimeSpan> _strickenUntil = [], _awayUntil = [];
     private readonly TimeSpan[] _lostAt = new TimeSpan[PartitionTable.Size];
     private readonly List<(NodeProcess One, NodeProcess Other, TimeSpan End)> _cutLinks = [];
+    private readonly HashSet<NodeInstance> _endedUnseen = [];
     private TimeSpan _splitUntil;
+
+    public bool AllowsStaleValues => allowsStaleValues;
 
     private IEnumerable<PartitionTable> Tables => world.Processes.Where(static process => process.IsRunning)
         .Select(static process => process.Get<CacheNode>().Manager.Link?.Table).OfType<PartitionTable>().DistinctBy(static table => table.Id);
@@ -39,11 +42,24 @@ internal sealed class Casualties(NodeWorld world)
             processes.Count(process => table.Members.Any(member => member.Node == process.Node.Instance));
     }
 
+    /// <summary>Records a crash. If another fault is under way, the other nodes cannot know what the process did last.</summary>
+    public void Crash(NodeProcess process, double seconds)
+    {
+        var now = world.Time.Now;
+        var isAnyAway = _awayUntil.Any(away => away.Value >= now && !away.Key.HasCrashed);
+        if (isAnyAway || _cutLinks.Exists(link => link.End + Aftermath >= now))
+        {
+            _endedUnseen.Add(process.Node.Instance);
+        }
+
+        Strike(process, seconds);
+    }
+
     public void CutLink(NodeProcess one, NodeProcess other, double seconds) => _cutLinks.Add((one, other, world.Time.Now + TimeSpan.FromSeconds(seconds)));
 
     public bool IsStricken(NodeProcess process, TimeSpan since) => process.HasCrashed || _strickenUntil.GetValueOrDefault(process) >= since;
 
-    public bool WasSplit(TimeSpan since) => _splitUntil >= since;
+    public bool WasSplit(TimeSpan since) => allowsStaleValues && _splitUntil >= since;
 
     public bool MayHaveLost(string key, TimeSpan since) => _lostAt[KeySpace.PartitionOf(KeySpace.Key(KeySpace.Distributed, key))] >= since;
 
@@ -56,9 +72,11 @@ internal sealed class Casualties(NodeWorld world)
             var members = table.Where(
                 member => stricken.TryGetValue(member.Node, out var process) && (process.HasCrashed || _awayUntil.GetValueOrDefault(process) >= now));
             var isOutvoted = 2 * PartitionTable.CountOf(members) > table.Members.Length && table.In(members).Any(member => !stricken[member.Node].HasCrashed);
+            var mayHaveGoneOnAndEnded = 2 * PartitionTable.CountOf(members) >= table.Members.Length
+                && table.In(members).Any(member => _endedUnseen.Contains(member.Node));
             if (members != 0)
             {
-                MarkLost(now, i => isOutvoted || AreAllCopiesAway(table, i, members));
+                MarkLost(now, i => isOutvoted || mayHaveGoneOnAndEnded || AreAllCopiesAway(table, i, members));
             }
 
             ObserveTieOfTwo(table);

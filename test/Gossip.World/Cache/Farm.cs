@@ -11,10 +11,12 @@ internal sealed class Farm
     private readonly Casualties _casualties;
     private readonly Faults _faults;
     private readonly string _key;
+    private readonly bool _allowsStaleValues;
 
-    public Farm(NodeWorld world)
+    public Farm(NodeWorld world, bool allowsStaleValues = false)
     {
-        (World, _faults, _casualties) = (world, new(world), new(world));
+        _allowsStaleValues = allowsStaleValues;
+        (World, _faults, _casualties) = (world, new(world), new(world, allowsStaleValues));
         (Users, _key) = (new(world, _casualties), Convert.ToBase64String([.. world.Random.NextGuid().ToByteArray(), .. world.Random.NextGuid().ToByteArray()]));
     }
 
@@ -36,7 +38,7 @@ internal sealed class Farm
 
     public async Task StartAsync(int count)
     {
-        await LaunchAsync(count);
+        await LaunchAsync(NewMachines(count));
         await SettleAsync();
         await Users.FillAsync(Running[0]);
         Running.ForEach(process => World.Watch(Users.RunAsync(process)));
@@ -44,7 +46,10 @@ internal sealed class Farm
         await World.PassAsync(World.Between(1, 2));
     }
 
-    public async Task AddAsync(int count = 1) => (await LaunchAsync(count)).ForEach(process => World.Watch(Users.RunAsync(process)));
+    public Task AddAsync(int count = 1) => AddAsync(NewMachines(count));
+
+    /// <summary>Starts a new instance at the address of each one that has crashed.</summary>
+    public Task RestartCrashedAsync() => AddAsync([.. World.Processes.Where(static process => process.HasCrashed).Select(static process => process.Machine)]);
 
     public Task StopAsync(params IReadOnlyList<NodeProcess> processes)
     {
@@ -63,7 +68,7 @@ internal sealed class Farm
 
     public Task CrashAsync(NodeProcess process, double seconds)
     {
-        _casualties.Strike(process, seconds);
+        _casualties.Crash(process, seconds);
         _faults.Crash(process);
         return World.PassAsync(seconds);
     }
@@ -169,16 +174,20 @@ internal sealed class Farm
 
     private static MembershipManager ManagerOf(NodeProcess process) => process.Get<CacheNode>().Manager;
 
-    private async Task<List<NodeProcess>> LaunchAsync(int count)
+    private List<int> NewMachines(int count) => [.. Enumerable.Range(World.Processes.Count + 1, count)];
+
+    private async Task AddAsync(List<int> machines) => (await LaunchAsync(machines)).ForEach(process => World.Watch(Users.RunAsync(process)));
+
+    private async Task<List<NodeProcess>> LaunchAsync(List<int> machines)
     {
-        World.Note($"{count} start");
-        var added = Enumerable.Range(World.Processes.Count + 1, count).Select(machine => new NodeProcess(World, machine, disk: null, Configure, Add)).ToList();
+        World.Note($"{machines.Count} start");
+        var added = machines.Select(machine => new NodeProcess(World, machine, disk: null, Configure, Add)).ToList();
         await World.UntilAsync(30, () => added.TrueForAll(static process => process.RunningSince is not null));
         return added;
 
         void Add(IServiceCollection services)
         {
-            services.AddGossipCache(options => options.Copies = Copies);
+            services.AddGossipCache(options => (options.Copies, options.AllowStaleValues) = (Copies, _allowsStaleValues));
             Bug?.Invoke(services);
         }
     }

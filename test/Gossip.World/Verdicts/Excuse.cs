@@ -37,7 +37,7 @@ internal record Excuse(string Text, string Page)
 
     public static Excuse MissedAfterFailure { get; } = new("a client missed a publication after a failure", "docs/features/topics.md#clients");
 
-    public static Excuse CacheTie { get; } = new("the halves of a tie have served different values", "docs/features/caching.md#network-partitions-and-ties");
+    public static Excuse CacheTie { get; } = new("the halves of a tie have served stale values, as allowed", "docs/features/caching.md#stale-values");
 
     public static Excuse CacheCopiesLost { get; } = new(
         "an entry was lost with its copies, or with the majority", "docs/features/caching.md#scaling-and-failures");

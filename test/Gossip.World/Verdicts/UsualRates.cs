@@ -50,7 +50,6 @@ internal static class UsualRates
         ["caches"] = new()
         {
             [Excuse.CacheCopiesLost] = 280,
-            [Excuse.CacheTie] = 5,
         },
     };
 
