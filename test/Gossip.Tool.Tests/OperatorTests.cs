@@ -1,3 +1,4 @@
+using Gossip.Silos;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,3 +1,4 @@
+using Gossip.Silos;
 using Xunit;
 
 namespace Gossip.Tool.Tests;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Gossip.Tool;
+using Gossip.Silos;
 
 namespace Gossip.AspNetCore;
 

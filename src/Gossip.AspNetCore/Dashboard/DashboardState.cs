@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json.Serialization;
-using Gossip.Tool;
+using Gossip.Silos;
 
 namespace Gossip.AspNetCore;
 

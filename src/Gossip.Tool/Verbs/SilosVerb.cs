@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Gossip.Silos;
 
 namespace Gossip.Tool;
 

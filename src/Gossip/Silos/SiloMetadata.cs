@@ -1,9 +1,6 @@
 namespace Gossip.Silos;
 
-/// <summary>
-/// The metadata by which a silo describes itself. Released nodes depend on these keys and texts. The provider, the tool and the dashboard
-/// compile this file too, so it uses only the public API.
-/// </summary>
+/// <summary>The metadata by which a silo describes itself. Released nodes depend on these keys and texts.</summary>
 internal static class SiloMetadata
 {
     /// <summary>Has the address by which Orleans knows the silo: <c>ip:port@generation</c>.</summary>

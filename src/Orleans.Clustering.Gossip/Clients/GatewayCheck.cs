@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip;
+using Gossip.Silos;
 
 namespace Orleans.Clustering.Gossip;
 

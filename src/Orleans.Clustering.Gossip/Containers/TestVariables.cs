@@ -1,8 +1,8 @@
 namespace Gossip.Containers;
 
 /// <summary>
-/// The environment variables in which Orleans.Gossip.Testcontainers describes a container to the program in it. Both packages compile this file, and their
-/// versions can differ, so no name may change. The variables are outside the section <c>Gossip</c>, where an older silo would warn of them.
+/// The environment variables in which Orleans.Gossip.Testcontainers describes a container to the program in it. An image can have an earlier release,
+/// so no name may change. The variables are outside the section <c>Gossip</c>, where an older silo would warn of them.
 /// </summary>
 internal static class TestVariables
 {

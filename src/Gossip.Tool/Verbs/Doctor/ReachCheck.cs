@@ -1,5 +1,4 @@
 using Gossip.Silos;
-using Orleans.Clustering.Gossip;
 
 namespace Gossip.Tool;
 

@@ -4,8 +4,7 @@ using System.Net.Sockets;
 namespace Gossip.Node;
 
 /// <summary>
-/// Chooses the address of a node that listens on all addresses, and has no <see cref="GossipOptions.AdvertiseAddress"/>. The provider compiles this file
-/// too, so it uses only the public API.
+/// Chooses the address of a node that listens on all addresses, and has no <see cref="GossipOptions.AdvertiseAddress"/>.
 /// </summary>
 /// <remarks>
 /// Up to version 0.6, a node took its first interface, and Orleans the lowest address. Clients and firewalls may depend on both. So these stay, unless the

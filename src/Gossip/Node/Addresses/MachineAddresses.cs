@@ -24,7 +24,7 @@ internal sealed record InterfaceAddress(IPAddress Address, int PrefixLength, str
     public bool IsNeighbourOf(IPAddress other) => new IPNetwork(Address, PrefixLength).Contains(other);
 }
 
-/// <summary>The addresses of a machine that others may be able to reach. The provider compiles this file too, so it uses only the public API.</summary>
+/// <summary>The addresses of a machine that others may be able to reach.</summary>
 /// <param name="Interfaces">Those with a gateway come first, because the virtual interfaces of container engines and hypervisors have none.</param>
 /// <param name="SourceFor">Gets the address from which the machine sends to another one, or null if it has no route there.</param>
 internal sealed record MachineAddresses(IReadOnlyList<InterfaceAddress> Interfaces, Func<IPAddress, IPAddress?> SourceFor)

@@ -1,10 +1,7 @@
-extern alias provider;
-
 using System.Net;
 using System.Net.Sockets;
 using Gossip;
-using InterfaceAddress = provider::Gossip.Node.InterfaceAddress;
-using MachineAddresses = provider::Gossip.Node.MachineAddresses;
+using Gossip.Node;
 
 namespace Orleans.Clustering.Gossip.Tests;
 

@@ -33,7 +33,7 @@ internal enum JobKind
     MisplacedGrains = 2,
 }
 
-/// <summary>A request to a silo, as JSON. The tool compiles this file too.</summary>
+/// <summary>A request to a silo, as JSON.</summary>
 /// <param name="Kind">The order. A silo refuses one that it does not know.</param>
 /// <param name="Job">The job to start, follow or cancel.</param>
 internal sealed record SiloOrder(OrderKind Kind, JobKind Job = JobKind.None)

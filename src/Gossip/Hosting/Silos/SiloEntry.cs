@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 
-namespace Gossip.Tool;
+namespace Gossip.Silos;
 
 /// <summary>An Orleans silo, as its row in the table describes it. The Orleans provider's <c>SiloRow</c> writes the format.</summary>
 /// <param name="Name">The name in the row, or null if that is unreadable. Without a row it is the node's name, on which released programs rely.</param>

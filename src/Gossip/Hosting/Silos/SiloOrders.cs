@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Gossip.Silos;
 
-/// <summary>Gives orders to one silo, which can be this node's own. The tool compiles this file too.</summary>
+/// <summary>Gives orders to one silo, which can be this node's own.</summary>
 internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
 {
     public const int MessageType = 119;

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Gossip.Silos;
 
-namespace Gossip.Tool;
+namespace Gossip.Silos;
 
 /// <summary>Finds the silos among the members, for clusters whose membership table another provider keeps.</summary>
 internal static class SiloMembers
