@@ -31,6 +31,12 @@ internal static class GossipCommand
             return ExitCode.Usage;
         }
 
+        if (parsed.Action is not (HelpWithExamples or ParseErrorAction) && EmptyWords.Find(parsed) is { } empty)
+        {
+            await terminal.Error.WriteLineAsync($"{empty} Give it a value. In a script, check that its variable is set.");
+            return ExitCode.Usage;
+        }
+
         var invocation = new ToolInvocation(settings, terminal, interrupts, shell);
         if (parsed.Action is ParseErrorAction parseError)
         {

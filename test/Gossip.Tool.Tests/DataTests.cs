@@ -35,13 +35,38 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     public async Task File_comes_out_of_the_store_unchanged(string name)
     {
         var (bytes, kind) = Files[name];
-        await PipeAsync(bytes, "store", "set", name, "-");
+        await PipeAsync(bytes, "store", "set", name, "-", "--allow-empty");
         var stored = (await cluster.First.Store.GetAsync(name, Token))!.Value;
 
         Assert.Equal(kind, stored.Kind);
         Assert.Equal(bytes, stored.Encoded.ToArray());
         Assert.Equal(bytes, await PipeAsync([], "store", "get", name));
         Assert.Equal(name, (await cluster.ReadAsync("store", "get", name)).GetProperty("key").GetString());
+    }
+
+    [Theory]
+    [InlineData("CONTENT is missing or empty", "store", "set", "unset")]
+    [InlineData("CONTENT is missing or empty", "store", "set", "unset", "")]
+    [InlineData("Standard input is empty", "store", "set", "unset", "-")]
+    [InlineData("KEY is empty", "store", "set", "", "value")]
+    [InlineData("--prefix is empty", "store", "import", "-", "--overwrite", "--prefix", "")]
+    [InlineData("--prefix is empty", "store", "delete", "--prefix", "")]
+    [InlineData("NODE is empty", "leave", "")]
+    [InlineData("NODE is empty", "forget", "")]
+    [InlineData("VOTER is empty", "table", "remove", "")]
+    [InlineData("--node is empty", "tags", "add", "canary", "--node", "")]
+    [InlineData("--tag is empty", "send", "300", "text", "--tag", "")]
+    [InlineData("NAME is missing", "lock", "--", "echo", "true")]
+    [InlineData("NAME is missing", "leader", "--", "echo", "true")]
+    public async Task Word_that_an_unset_variable_leaves_changes_nothing(string expected, params string[] arguments)
+    {
+        await cluster.First.Store.SetAsync("unset", "kept", Token);
+
+        var result = await cluster.Start(new Pipe(), arguments).EndAsync();
+
+        Assert.Equal(ExitCode.Usage, result.ExitCode);
+        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+        Assert.Equal("kept", (await cluster.First.Store.GetAsync("unset", Token))!.ReadText());
     }
 
     [Fact]

@@ -5,6 +5,8 @@ namespace Gossip.Tool;
 /// <summary>Prints a tab-completion script for a shell, and implements the hidden command that the script calls.</summary>
 internal static class CompletionVerb
 {
+    public const string CompleteCommand = "complete";
+
     private const string Bash = """
         _gossip() {
           local IFS=$'\n'
@@ -58,7 +60,7 @@ internal static class CompletionVerb
     {
         var position = new Argument<int>("POSITION");
         var line = new Argument<string>("LINE");
-        return new Verb("complete", "Print the completions for a cursor position in a command line.", RunAsync)
+        return new Verb(CompleteCommand, "Print the completions for a cursor position in a command line.", RunAsync)
         {
             Hidden = true,
             Arguments = { position, line },

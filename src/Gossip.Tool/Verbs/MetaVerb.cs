@@ -42,7 +42,7 @@ internal static class MetaVerb
             "set",
             "Set metadata of the tool's own member, or of a node that allows remote changes.",
             call => NodeChange.ApplyAsync(call, call.Get(node), update =>
-                Array.ForEach([.. call.Get(pairs).Select(Pairs.Split)], pair => update.Set(pair.Key, Value(pair.Value)))),
+                Array.ForEach([.. call.Get(pairs).Select(Pairs.Split)], pair => update.Set(pair.Key, Value(pair.Key, pair.Value)))),
             "gossip meta set load=0.25 zone=b --node 8b1c")
         {
             pairs, node,
@@ -64,8 +64,14 @@ internal static class MetaVerb
     }
 
     /// <summary>Parses text as a number or a Boolean if possible. Values such as 007 and 1.10 stay text, because parsing would drop their zeros.</summary>
-    private static MetadataValue Value(string text)
+    private static MetadataValue Value(string key, string text)
     {
+        if (text.Length == 0)
+        {
+            throw new ToolException(
+                ExitCode.Usage, $"The value of '{key}' is empty. In a script, check that its variable is set. To remove the key, use `meta delete`.");
+        }
+
         if (long.TryParse(text, CultureInfo.InvariantCulture, out var number) && number.ToString(CultureInfo.InvariantCulture) == text)
         {
             return number;

@@ -45,6 +45,7 @@ internal static class StoreVerb
         var version = new Option<long?>("--if-version") { Description = "Only if the key still has this version", HelpName = "VERSION" };
         var absent = new Option<bool>("--if-absent") { Description = "Only if there is no such key" };
         var timeToLive = CommonOptions.Duration("--ttl", "Remove the key after this time");
+        var allowEmpty = new Option<bool>("--allow-empty") { Description = "Store the value even if it is empty" };
         var verb = new Verb(
             "set",
             "Set the value of a key.",
@@ -59,11 +60,17 @@ internal static class StoreVerb
         verb.Add(version);
         verb.Add(absent);
         verb.Add(timeToLive);
+        verb.Add(allowEmpty);
         return verb;
 
         async Task<int> RunAsync(Call call)
         {
             var value = await content.ReadAsync(call);
+            if (value.Size == 0 && !call.Get(allowEmpty))
+            {
+                throw new ToolException(ExitCode.Usage, $"{content.DescribeEmpty(call)} To store an empty value, add --allow-empty.");
+            }
+
             var options = new SetOptions { IfVersion = call.Get(version), IfAbsent = call.Get(absent), TimeToLive = call.Get(timeToLive) };
             var entry = await (await call.JoinForTableAsync()).Store.SetAsync(call.Get(key), value, options, call.Token)
                 ?? throw new ToolException(ExitCode.Failed, $"The condition was not met, so '{call.Get(key)}' was not changed.");
@@ -84,10 +91,8 @@ internal static class StoreVerb
         Task<int> RunAsync(Call call) => (call.Get(key), call.Get(prefix)) switch
         {
             ({ } one, null) => DeleteKeyAsync(call, one),
-            (null, { Length: > 0 } start) => DeletePrefixAsync(call, start),
-
-            // An empty prefix is most often a variable that a script has not set.
-            _ => throw new ToolException(ExitCode.Usage, "Give either a key, or --prefix with at least one character."),
+            (null, { } start) => DeletePrefixAsync(call, start),
+            _ => throw new ToolException(ExitCode.Usage, "Give either a key or --prefix."),
         };
     }
 
