@@ -23,7 +23,7 @@ builder.AddGossip(options => Configure(options, seeds[0]));
 builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("Gossip").AddPrometheusExporter());
 var app = builder.Build();
 app.MapPrometheusScrapingEndpoint();
-app.MapGossipDashboard("/cluster");
+app.MapGossipDashboard("/cluster").AllowAnonymous(); // in production, RequireAuthorization()
 
 // Normally each node has its own process. Here all three share one process, and the metric tag gossip.node tells them apart.
 var first = app.Services.GetRequiredService<GossipNode>();

@@ -15,7 +15,7 @@ public static class GossipDashboardEndpointRouteBuilderExtensions
     /// the store is. The page uses the application's <see cref="GossipNode"/>, which must be registered with <c>AddGossip</c>.
     /// </summary>
     /// <remarks>
-    /// By default, only browsers on the same machine may open the page. To admit others, add authorization to the returned builder, for example with
+    /// By default, the page is closed, except to local browsers in the Development environment. Add authorization to the returned builder, for example with
     /// <c>RequireAuthorization()</c>, or admit everyone with <c>AllowAnonymous()</c>. Every viewer sees the metadata of all members and the node's warnings.
     /// </remarks>
     /// <param name="endpoints">The endpoints of the application.</param>

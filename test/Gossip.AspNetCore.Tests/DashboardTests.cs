@@ -29,7 +29,7 @@ public sealed class DashboardTests
     [InlineData("127.0.0.1", "X-Real-IP", HttpStatusCode.Forbidden)]
     [InlineData("example.com", null, HttpStatusCode.Forbidden)] // a name that its owner points to this machine
     [Smoke]
-    public async Task Page_without_authorization_is_for_browsers_on_this_machine(string host, string? header, HttpStatusCode expected)
+    public async Task Page_without_authorization_is_for_browsers_on_this_machine_in_development(string host, string? header, HttpStatusCode expected)
     {
         await using var cluster = await GossipTestCluster.StartAsync("a");
         await using var application = await StartAsync(cluster["a"]);
@@ -44,6 +44,23 @@ public sealed class DashboardTests
             }
 
             using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancel);
+            Assert.Equal(expected, response.StatusCode);
+        }
+    }
+
+    [Theory]
+    [InlineData("Production", false, HttpStatusCode.Forbidden)]
+    [InlineData("Staging", false, HttpStatusCode.Forbidden)]
+    [InlineData("Production", true, HttpStatusCode.OK)]
+    public async Task Local_proxy_opens_no_page_outside_development(string environment, bool allowsAnonymous, HttpStatusCode expected)
+    {
+        await using var cluster = await GossipTestCluster.StartAsync("a");
+        await using var application = await StartAsync(
+            cluster["a"], endpoint: allowsAnonymous ? static endpoint => endpoint.AllowAnonymous() : null, environment: environment);
+        using var client = new HttpClient();
+        foreach (var path in new[] { "/cluster", "/cluster/events" })
+        {
+            using var response = await client.GetAsync(new Uri(application.Urls.First() + path), HttpCompletionOption.ResponseHeadersRead, Cancel);
             Assert.Equal(expected, response.StatusCode);
         }
     }
@@ -199,9 +216,10 @@ public sealed class DashboardTests
         GossipNode node,
         Action<GossipDashboardOptions>? configure = null,
         Action<IEndpointConventionBuilder>? endpoint = null,
-        Action<IServiceCollection>? services = null)
+        Action<IServiceCollection>? services = null,
+        string environment = "Development")
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = environment });
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton(node); // the cluster disposes it

@@ -83,7 +83,7 @@ internal sealed class Shop(LocalCluster cluster) : IAsyncDisposable
                 (options.BindAddress, options.Table!.DataDirectory) = (seeds[index], cluster.DirectoryOf(index));
             }));
         var application = builder.Build();
-        application.MapGossipDashboard("/cluster");
+        application.MapGossipDashboard("/cluster").AllowAnonymous();
         cluster.Adopt(application.Services.GetRequiredService<GossipNode>(), application);
         return application;
     }

@@ -16,7 +16,8 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
     private const string CsrfHeader = "X-Gossip-Dashboard";
 
     private const string ForbiddenMessage =
-        "This page is open to browsers on the same machine only. To open it to others, call RequireAuthorization() on the result of MapGossipDashboard.";
+        "This page needs authorization, except for local browsers in the Development environment. "
+        + "Call RequireAuthorization() on the result of MapGossipDashboard, or AllowAnonymous() to admit everyone.";
 
     private readonly DashboardFeed _feed = new(services.GetRequiredService<GossipNode>, reader);
 
@@ -112,7 +113,9 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
 
     private static async ValueTask<bool> CheckAccessAsync(HttpContext context)
     {
-        if (HasAuthorizationMetadata(context) || IsLocal(context))
+        // A proxy on this machine can make any browser look local.
+        var trustsLoopback = context.RequestServices.GetRequiredService<IHostEnvironment>().IsDevelopment();
+        if (HasAuthorizationMetadata(context) || (trustsLoopback && IsLocal(context)))
         {
             return true;
         }
