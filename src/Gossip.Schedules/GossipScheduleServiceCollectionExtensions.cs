@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -20,16 +21,24 @@ public static class GossipScheduleServiceCollectionExtensions
     /// <typeparam name="TJob">The job.</typeparam>
     /// <param name="services">The service collection.</param>
     /// <param name="cron">Minute, hour, day, month and weekday, such as <c>0 3 * * *</c>. With six fields, the first is the second.</param>
-    /// <param name="options">The time zone, the rule for missed occurrences, and the name. Default: UTC, and the latest missed one runs.</param>
+    /// <param name="options">The name, which is required, the time zone, and the rule for missed occurrences.</param>
     /// <returns>The service collection.</returns>
-    /// <exception cref="ArgumentException">The expression is invalid or never due, or a schedule with this name exists.</exception>
+    /// <exception cref="ArgumentException">The expression is invalid or never due, the name is missing, or a schedule with this name exists.</exception>
     public static IServiceCollection AddGossipSchedule<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TJob>(
         this IServiceCollection services, string cron, ScheduleOptions? options = null)
         where TJob : class, IScheduledJob
     {
         ArgumentNullException.ThrowIfNull(services);
         var timetable = Timetable.Parse(cron, options ?? new(), TimeProvider.System.GetUtcNow());
-        var name = options?.Name ?? typeof(TJob).ToString();
+        var name = options?.Name;
+        if (string.IsNullOrWhiteSpace(name))
+        {
+            throw new ArgumentException(
+                "A schedule needs a name, which stays when its class is renamed. Pass new ScheduleOptions { Name = \"...\" }. "
+                + $"To continue a schedule of version 0.12, use the name \"{typeof(TJob)}\".",
+                nameof(options));
+        }
+
         if (services.Any(service => service.ServiceType == typeof(ScheduleRunner) && Equals(service.ServiceKey, name)))
         {
             throw new ArgumentException($"There is already a schedule '{name}'. Give this one another ScheduleOptions.Name.", nameof(options));
@@ -44,7 +53,7 @@ public static class GossipScheduleServiceCollectionExtensions
                 + "If other nodes have directories, set Gossip:Table:Votes to false instead. If runs may be missed, set Gossip:Table:AcceptLoss to true.");
         services.TryAddSingleton(static _ => new PoolWatch().Start(static () => Task.Run(static () => { })));
         services.AddKeyedSingleton(name, (provider, _) => new ScheduleRunner(
-            name,
+            new ScheduleName(name, provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName),
             timetable,
             (occurrence, cancellationToken) => RunAsync<TJob>(provider, occurrence, cancellationToken),
             provider.GetRequiredService<IGossipLocks>(),

@@ -17,8 +17,8 @@ public enum MissedOccurrences
 public sealed record ScheduleOptions
 {
     /// <summary>
-    /// The name under which the cluster elects the schedule's node and remembers its last occurrence. A job with several schedules needs a name for each.
-    /// Default: the full name of the job's class.
+    /// The name under which the cluster elects the schedule's node and remembers its last occurrence. Each schedule needs one, such as
+    /// <c>nightly-report</c>. Keep it: under another name or another <see cref="GossipOptions.ApplicationName"/>, it is another schedule.
     /// </summary>
     public string? Name { get; init; }
 

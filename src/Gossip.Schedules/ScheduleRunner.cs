@@ -12,7 +12,7 @@ namespace Gossip.Schedules;
 /// none starts twice.
 /// </summary>
 internal sealed partial class ScheduleRunner(
-    string name,
+    ScheduleName schedule,
     Timetable timetable,
     Func<Occurrence, CancellationToken, Task> job,
     IGossipLocks locks,
@@ -22,9 +22,9 @@ internal sealed partial class ScheduleRunner(
     ILogger logger,
     TimeProvider time) : BackgroundService, IHostedLifecycleService, IHealthCheck
 {
-    public const string Prefix = "schedules/";
-
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan ClaimPause = TimeSpan.FromSeconds(1);
 
     /// <summary>How late a job may be before a leader with a starved thread pool resigns.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(5);
@@ -41,13 +41,17 @@ internal sealed partial class ScheduleRunner(
     /// <summary>Each resignation in a row lengthens the start timeout, so a job still starts if all nodes are slow.</summary>
     private int _resignations;
 
-    private string Key => Prefix + name;
+    /// <summary>Known before this node first campaigns.</summary>
+    private ScheduleKeys? _keys;
 
-    /// <summary>The expression has an entry of its own, because nodes of 0.3 accept only a time in the record.</summary>
-    private string ExpressionKey => "schedule-expressions/" + name;
+    private string Name => schedule.Text;
+
+    private string Key => _keys!.Record;
+
+    private string ExpressionKey => _keys!.Expression;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        _failure is { } error ? HealthCheckResult.Degraded($"The schedule '{name}' has failed: {error.Message}", error) : HealthCheckResult.Healthy());
+        _failure is { } error ? HealthCheckResult.Degraded($"The schedule '{Name}' has failed: {error.Message}", error) : HealthCheckResult.Healthy());
 
     /// <summary>Ends the schedule before the host stops the node or the silo, in whatever order they were added.</summary>
     public Task StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
@@ -64,6 +68,7 @@ internal sealed partial class ScheduleRunner(
         {
             try
             {
+                _keys ??= await ClaimAsync(stoppingToken).ConfigureAwait(false);
                 await locks.LeadAsync(Key, LeadAsync, options: null, stoppingToken).ConfigureAwait(false);
                 await Task.Yield(); // a node that has resigned is no candidate until its pool works
             }
@@ -75,7 +80,7 @@ internal sealed partial class ScheduleRunner(
             catch (Exception e) when (e is GossipException or FormatException or InvalidOperationException)
             {
                 _failure = e;
-                LogBroken(logger, name, Key, e);
+                LogBroken(logger, Name, e);
                 await Task.Delay(RetryPause, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 _failure = null; // another node may lead now
             }
@@ -88,8 +93,8 @@ internal sealed partial class ScheduleRunner(
     [LoggerMessage(951, LogLevel.Warning, "The schedule '{Name}' skips {Count} missed occurrences, and continues with {Time}.")]
     private static partial void LogSkipped(ILogger logger, string name, int count, DateTimeOffset time);
 
-    [LoggerMessage(952, LogLevel.Error, "The schedule '{Name}' cannot access its store entry '{Key}'. It retries, and starts no job until it succeeds.")]
-    private static partial void LogBroken(ILogger logger, string name, string key, Exception error);
+    [LoggerMessage(952, LogLevel.Error, "The schedule '{Name}' cannot access its entries in the store. It retries, and starts no job until it succeeds.")]
+    private static partial void LogBroken(ILogger logger, string name, Exception error);
 
     [LoggerMessage(
         953, LogLevel.Warning,
@@ -112,6 +117,22 @@ internal sealed partial class ScheduleRunner(
     [LoggerMessage(957, LogLevel.Warning, "The schedule '{Name}' may miss {Time}: its leader resigned, and could not hand it over. Check whether the job ran.")]
     private static partial void LogNotPassedOn(ILogger logger, string name, DateTimeOffset time, Exception error);
 
+    /// <summary>Waits for the store in silence, as an election does. The health check <c>gossip</c> reports its absence.</summary>
+    private async Task<ScheduleKeys> ClaimAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await schedule.ClaimAsync(store, cancellationToken).ConfigureAwait(false);
+            }
+            catch (CoordinationUnavailableException)
+            {
+                await Task.Delay(ClaimPause, time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
     private async Task LeadAsync(GossipLock leadership, CancellationToken cancellationToken)
     {
         var term = new Term(StartTimeout * (_resignations + 1), time);
@@ -121,7 +142,7 @@ internal sealed partial class ScheduleRunner(
             var first = await Task.WhenAny(FollowTimetableAsync(term, leadership, cancellationToken), term.Abandoned).ConfigureAwait(false);
             await first.ConfigureAwait(false);
             _resignations++;
-            LogResigned(logger, name);
+            LogResigned(logger, Name);
         }
         finally
         {
@@ -156,7 +177,7 @@ internal sealed partial class ScheduleRunner(
                     if (logged is null || (logged != next && wait > LongestWait))
                     {
                         logged = next;
-                        LogNext(logger, name, next);
+                        LogNext(logger, Name, next);
                     }
 
                     await Task.Delay(wait < LongestWait ? wait : LongestWait, time, cancellationToken).ConfigureAwait(false);
@@ -174,7 +195,7 @@ internal sealed partial class ScheduleRunner(
                 _resignations = 0;
                 if (skipped > 0)
                 {
-                    LogSkipped(logger, name, skipped, next);
+                    LogSkipped(logger, Name, skipped, next);
                     Count(skipped, "skipped");
                 }
 
@@ -199,7 +220,7 @@ internal sealed partial class ScheduleRunner(
             var now = time.GetUtcNow();
             last = Timetable.Beginning(now > last ? now : last);
             await RecordAsync(last, leadership, cancellationToken).ConfigureAwait(false);
-            LogChanged(logger, name, last);
+            LogChanged(logger, Name, last);
         }
 
         if (expression != timetable.Text)
@@ -220,7 +241,7 @@ internal sealed partial class ScheduleRunner(
         }
         catch (GossipException e)
         {
-            LogNotPassedOn(logger, name, occurrence, e);
+            LogNotPassedOn(logger, Name, occurrence, e);
         }
     }
 
@@ -239,7 +260,7 @@ internal sealed partial class ScheduleRunner(
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 _failure = e;
-                LogBroken(logger, name, Key, e);
+                LogBroken(logger, Name, e);
                 await Task.Delay(RetryPause, time, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -257,19 +278,19 @@ internal sealed partial class ScheduleRunner(
             && e is OperationCanceledException or ObjectDisposedException or LockLostException or GossipStoppedException or GossipStateException)
         {
             _failure = e;
-            LogCancelled(logger, name, occurrence.Time);
+            LogCancelled(logger, Name, occurrence.Time);
         }
 #pragma warning disable CA1031 // the application's job must not end its schedule
         catch (Exception e)
 #pragma warning restore CA1031
         {
             _failure = e;
-            LogFailed(logger, name, occurrence.Time, e);
+            LogFailed(logger, Name, occurrence.Time, e);
         }
 
-        _durations.Record(time.GetElapsedTime(start).TotalSeconds, new() { { "schedule", name } });
+        _durations.Record(time.GetElapsedTime(start).TotalSeconds, new() { { "schedule", Name } });
         Count(1, _failure is null ? "succeeded" : "failed");
     }
 
-    private void Count(int count, string outcome) => _occurrences.Record(count, new() { { "schedule", name }, { "outcome", outcome } });
+    private void Count(int count, string outcome) => _occurrences.Record(count, new() { { "schedule", Name }, { "outcome", outcome } });
 }

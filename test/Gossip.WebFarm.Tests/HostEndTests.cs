@@ -35,7 +35,7 @@ public sealed class HostEndTests
         {
             builder.Logging.AddProvider(errors);
             builder.Services.AddSingleton(working).AddGossipCache().AddGossipServiceDiscovery(static options => options.DrainTime = TimeSpan.Zero);
-            builder.Services.AddGossipSchedule<Work>("* * * * * *").AddGossipLeaderService<Work>("work");
+            builder.Services.AddGossipSchedule<Work>("* * * * * *", new() { Name = "work" }).AddGossipLeaderService<Work>("work");
             builder.Services.AddDataProtection().PersistKeysToGossip().AcceptLoss();
             builder.Services.AddFusionCache().WithGossipBackplane();
             builder.Services.AddSignalR().AddGossip();

@@ -56,6 +56,36 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
         Assert.True(DateTimeOffset.ParseExact(record!.ReadText(), "O", CultureInfo.InvariantCulture) > last); // as 0.3 reads it
     }
 
+    [Theory]
+    [InlineData("shop", "billing", 2)]
+    [InlineData(null, "billing", 2)]
+    [InlineData("shop", null, 2)]
+    [InlineData("shop", "shop", 1)]
+    public async Task Each_application_has_its_own_schedule_of_a_name(string? one, string? other, int runsPerOccurrence)
+    {
+        await StartAsync("a", "* * * * *", application: one);
+        await StartAsync("b", "* * * * *", application: other);
+
+        await _cluster.UntilAsync(() => _runs.DistinctBy(static run => run.Time).Count() == 3, TimeSpan.FromMinutes(5), Token);
+
+        Assert.Equal(runsPerOccurrence, _runs.GroupBy(static run => run.Time).ElementAt(1).Count());
+    }
+
+    [Fact]
+    public async Task Named_application_continues_the_lock_and_the_record_of_the_last_release()
+    {
+        var last = new DateTimeOffset(_cluster.Time.GetUtcNow().Date, TimeSpan.Zero).AddDays(-2).AddHours(3);
+        await _cluster.RunAsync(_cluster["a"].Store.SetAsync("schedules/job", last.ToString("O", CultureInfo.InvariantCulture), Token), Token);
+        var oldLeader = await _cluster.RunAsync(_cluster["a"].Locks.AcquireAsync("schedules/job", cancellationToken: Token), Token);
+
+        await StartAsync("b", "0 3 * * *", application: "shop");
+        await _cluster.RunAsync(Task.Delay(TimeSpan.FromSeconds(20), _cluster.Time, Token), Token);
+        Assert.Empty(_runs);
+
+        await _cluster.RunAsync(oldLeader.ReleaseAsync(), Token);
+        await _cluster.UntilAsync(() => _runs.Count == 1, cancellationToken: Token);
+    }
+
     [Fact]
     public async Task Starved_leader_resigns_and_the_next_starts_the_job()
     {
@@ -112,10 +142,11 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
         await _cluster.UntilAsync(() => _log.Count("'job' is next due at") > count, cancellationToken: Token);
     }
 
-    private Task StartAsync(string node, string cron, TimeProvider? time = null, bool isEndless = false)
+    private Task StartAsync(string node, string cron, TimeProvider? time = null, bool isEndless = false, string? application = null)
     {
         var timetable = Timetable.Parse(cron, new(), _cluster.Time.GetUtcNow());
-        _runners.Add(new ScheduleRunner("job", timetable, RunAsync, _cluster[node].Locks, _cluster[node].Store, _pool, _meter, _log, time ?? _cluster.Time));
+        _runners.Add(new ScheduleRunner(
+            new("job", application), timetable, RunAsync, _cluster[node].Locks, _cluster[node].Store, _pool, _meter, _log, time ?? _cluster.Time));
         return _runners[^1].StartAsync(Token);
 
         Task RunAsync(Occurrence occurrence, CancellationToken cancellationToken)

@@ -17,6 +17,8 @@ namespace Gossip.WebFarm.Tests;
 [Virtual]
 public sealed class ScheduleTests
 {
+    private static readonly ScheduleOptions Named = new() { Name = "failing" };
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -48,7 +50,7 @@ public sealed class ScheduleTests
     [InlineData("127.0.0.1", null, false, true)]
     public void Schedule_beyond_loopback_needs_a_data_directory(string address, string? directory, bool acceptsLoss, bool isValid)
     {
-        using var services = new ServiceCollection().AddGossipSchedule<FailingJob>("0 3 * * *").Configure<GossipOptions>(options =>
+        using var services = new ServiceCollection().AddGossipSchedule<FailingJob>("0 3 * * *", Named).Configure<GossipOptions>(options =>
         {
             options.BindAddress = address;
             options.EncryptionKeys.Add(GossipKeys.Generate());
@@ -70,6 +72,14 @@ public sealed class ScheduleTests
             $"'{cron}'", Assert.Throws<ArgumentException>(() => new ServiceCollection().AddGossipSchedule<FailingJob>(cron)).Message, StringComparison.Ordinal);
 
     [Fact]
+    public void Schedule_without_a_name_is_refused_with_the_name_that_continues_it()
+    {
+        var error = Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddGossipSchedule<FailingJob>("@daily"));
+
+        Assert.Contains($"\"{typeof(FailingJob)}\"", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Each_occurrence_starts_once_with_a_rising_token_through_a_cut_and_a_crash()
     {
         await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
@@ -77,7 +87,7 @@ public sealed class ScheduleTests
         using var pool = new PoolWatch();
         ConcurrentQueue<(string Node, Occurrence Occurrence)> runs = [];
         var runners = cluster.Nodes.Select(node => new ScheduleRunner(
-            "job",
+            new("job", Application: null),
             Parse("*/5 * * * * *", new() { Missed = MissedOccurrences.RunAll }),
             (occurrence, _) => Task.Run(() => runs.Enqueue((node.Key, occurrence)), CancellationToken.None),
             node.Value.Locks,
@@ -117,7 +127,7 @@ public sealed class ScheduleTests
     {
         await using var cluster = new LocalCluster();
         var runs = Channel.CreateUnbounded<Occurrence>();
-        var app = await cluster.AddWebAsync(builder => builder.Services.AddSingleton(runs).AddGossipSchedule<FailingJob>("* * * * * *"));
+        var app = await cluster.AddWebAsync(builder => builder.Services.AddSingleton(runs).AddGossipSchedule<FailingJob>("* * * * * *", Named));
 
         Assert.True((await runs.NextAsync()).Time < (await runs.NextAsync()).Time);
         var sums = await app.MeasureAsync("gossip.schedule.", "schedules.md", async () =>
@@ -134,7 +144,8 @@ public sealed class ScheduleTests
             .CheckHealthAsync(static check => check.Name.StartsWith("gossip-schedule", StringComparison.Ordinal), Token);
         Assert.Contains("no paper", health.Entries.Single().Value.Description, StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Degraded, health.Status);
-        Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddGossipSchedule<FailingJob>("@daily").AddGossipSchedule<FailingJob>("@hourly"));
+        Assert.Throws<ArgumentException>(
+            static () => new ServiceCollection().AddGossipSchedule<FailingJob>("@daily", Named).AddGossipSchedule<FailingJob>("@hourly", Named));
     }
 
     private static DateTimeOffset At(string utc) => DateTimeOffset.Parse(utc, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);

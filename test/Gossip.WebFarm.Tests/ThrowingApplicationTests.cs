@@ -29,7 +29,7 @@ public sealed class ThrowingApplicationTests
         await using var cluster = new LocalCluster();
         var app = await cluster.AddWebAsync(builder =>
         {
-            builder.Services.AddSingleton(runs).AddGossipSchedule<Job>("* * * * * *");
+            builder.Services.AddSingleton(runs).AddGossipSchedule<Job>("* * * * * *", new() { Name = "job" });
             if (isLogger)
             {
                 builder.Logging.AddProvider(logs);

@@ -132,7 +132,7 @@ public sealed class HybridContractTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keyed_cache_has_its_options_and_is_invalidated_and_a_late_one_is_reported()
+    public async Task Keyed_cache_has_its_options_and_is_invalidated_and_a_late_one_is_refused()
     {
         var services = new ServiceCollection().AddSingleton(_script.Nodes["a"].Cache).AddSingleton<ILoggerFactory>(_log);
         services.AddKeyedHybridCache("prices", "short keys", static options => options.MaximumKeyLength = 3);
@@ -146,8 +146,8 @@ public sealed class HybridContractTests : IAsyncLifetime
         Assert.Equal("new", await GetAsync(cache, "tea", "computed"));
         await SetAsync(cache, "coffee", "ignored");
         Assert.Equal(1, _log.Count("MaximumKeyLength"));
-        await provider.GetRequiredService<IHostedService>().StartAsync(Token);
-        Assert.Equal((0, 1), (_log.Count("'prices'"), _log.Count("'late'")));
+        var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => provider.GetRequiredService<IHostedService>().StartAsync(Token));
+        Assert.Contains("'late'", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]

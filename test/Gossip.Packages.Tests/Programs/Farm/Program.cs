@@ -13,7 +13,7 @@ builder.Services.AddGossipCache();
 builder.Services.AddFusionCache().WithGossipBackplane();
 builder.Services.AddSignalR().AddGossip();
 builder.Services.AddDataProtection().PersistKeysToGossip();
-builder.Services.AddGossipSchedule<Tick>("* * * * * *");
+builder.Services.AddGossipSchedule<Tick>("* * * * * *", new() { Name = "tick" });
 builder.Services.AddGossipServiceDiscovery();
 builder.UseOrleans(silo => silo
     .ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1])
