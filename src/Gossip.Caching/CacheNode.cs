@@ -11,6 +11,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stopping = new();
+    private readonly GossipNode _node;
     private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -20,6 +21,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
 
     public CacheNode(GossipNode node, GossipCacheOptions options, string application, long maxPageBytes, Meter meter, ILogger logger, TimeProvider time)
     {
+        _node = node;
         _timeout = options.Timeout;
         _time = time;
         _logger = logger;
@@ -109,9 +111,15 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
         {
             // The state of the entries is unknown, so the cache stops, as it does when one of its loops fails.
             _sweeps.Dispose();
-            _logger.Failed(e);
+            OnFailed(e);
             _ = _stopping.CancelAsync();
         }
+    }
+
+    private void OnFailed(Exception error)
+    {
+        _node.Context.OnLoopEnded(error);
+        _logger.Failed(error);
     }
 
     private bool IsHandingOver()
@@ -127,7 +135,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
         var ended = await Task.WhenAny(Heartbeats.RunAsync(stopping), copier.RunAsync(stopping), merger.RunAsync(stopping)).ConfigureAwait(false);
         if (ended.Exception?.InnerException is { } error && !Manager.HasEnded)
         {
-            _logger.Failed(error);
+            OnFailed(error);
         }
 
         await _stopping.CancelAsync().ConfigureAwait(false);

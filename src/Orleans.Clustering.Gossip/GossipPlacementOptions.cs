@@ -18,7 +18,7 @@ public sealed class GossipPlacementOptions
 
     /// <summary>
     /// The time after <c>ApplicationStopping</c> at which <see cref="DrainOnStop"/> ends. It must be positive. Grains that have not migrated by then are
-    /// deactivated. Default: null, for half of the host's <c>ShutdownTimeout</c>.
+    /// deactivated. Default: null, for 3 s.
     /// </summary>
     /// <remarks>
     /// Leave enough of the platform's grace period for the other grains to save. 3 s suits Docker's default of 10 s, and 10 s suits Kubernetes' 30 s.

@@ -59,7 +59,7 @@ public partial class SiloFileTests
     {
         var types = typeof(GossipNode).Assembly.GetExportedTypes()
             .Concat(typeof(GossipClusteringOptions).Assembly.GetExportedTypes())
-            .Where(static type => !type.IsNested);
+            .Where(static type => !type.IsNested && !type.Namespace!.StartsWith("OrleansCodeGen", StringComparison.Ordinal));
         var uses = types
             .Select(static type => type.Name.Replace("`1", "<>", StringComparison.Ordinal).Replace("`2", "<,>", StringComparison.Ordinal))
             .Select(static name => $"    typeof({name}),\n");

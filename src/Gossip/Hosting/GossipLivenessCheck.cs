@@ -9,7 +9,7 @@ namespace Gossip.Hosting;
 internal sealed class GossipLivenessCheck(GossipNode node) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        node.FatalError is { } fault
+        (node.FatalError ?? node.Context.EndedLoop) is { } fault
             ? context.Failed($"The gossip node cannot recover by itself. Restart the process. {fault.Message}", fault)
             : HealthCheckResult.Healthy($"The gossip node is {node.State}."));
 }

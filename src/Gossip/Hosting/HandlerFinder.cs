@@ -34,6 +34,5 @@ internal sealed class HandlerFinder(Type service, HandlerOptions? options) : IHa
 
     public void VisitMessage<TMessage>() => _found.Add(ScopedHandler.OfMessage<TMessage>(service, options));
 
-    public void VisitRequest<TRequest, TReply>() =>
-        _found.Add(ScopedHandler.OfRequest<TRequest, TReply>(service, options, identity: (typeof(TRequest), typeof(TReply), service)));
+    public void VisitRequest<TRequest, TReply>() => _found.Add(ScopedHandler.OfRequest<TRequest, TReply>(service, options));
 }

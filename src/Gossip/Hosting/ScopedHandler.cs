@@ -5,16 +5,17 @@ namespace Gossip.Hosting;
 /// <summary>
 /// Registers a message handler that is resolved from dependency injection. It is added when the node is created, before any message can arrive.
 /// </summary>
-internal sealed class ScopedHandler(Action<GossipMessaging, IServiceScopeFactory> add, object? identity = null)
+internal sealed class ScopedHandler(HandlerContract contract, Action<GossipMessaging, IServiceScopeFactory> add)
 {
-    /// <summary>Detects duplicates: of several registrations with an equal identity, only the first is added.</summary>
-    public object Identity => identity ?? this;
+    public HandlerContract Contract => contract;
 
-    public static ScopedHandler OfMessage<TMessage>(Type service, HandlerOptions? options) =>
-        new((messages, scopes) => messages.HandleNamed($"{service}", ScopedCalls.To<TMessage>(service, scopes), options), (typeof(TMessage), service));
+    public static ScopedHandler OfMessage<TMessage>(Type service, HandlerOptions? options) => new(
+        HandlerContract.Of<IMessageHandler<TMessage>>(service),
+        (messages, scopes) => messages.HandleNamed($"{service}", ScopedCalls.To<TMessage>(service, scopes), options));
 
-    public static ScopedHandler OfRequest<TRequest, TReply>(Type service, HandlerOptions? options, object? identity = null) =>
-        new((messages, scopes) => messages.HandleRequest(ScopedCalls.To<TRequest, TReply>(service, scopes), options), identity);
+    public static ScopedHandler OfRequest<TRequest, TReply>(Type service, HandlerOptions? options) => new(
+        HandlerContract.Of<IRequestHandler<TRequest, TReply>>(service),
+        (messages, scopes) => messages.HandleRequest(ScopedCalls.To<TRequest, TReply>(service, scopes), options));
 
     public void AddTo(GossipMessaging messages, IServiceScopeFactory scopes) => add(messages, scopes);
 }

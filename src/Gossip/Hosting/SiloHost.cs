@@ -32,18 +32,28 @@ internal sealed partial class SiloHost(IServiceCollection services)
     /// </summary>
     public string? FindProblem(GossipNode node)
     {
-        var hasAddress = node.Options is { BindAddress: not null } or { AdvertiseAddress: not null };
-        var isSeedOfOthers = hasAddress && node.View.Present.Count() > 1;
+        var isSeedOfOthers = HasAddress(node) && node.View.Present.Count() > 1;
         return LacksSeeds(node) && !isSeedOfOthers ? Problem : null;
     }
 
-    public void Warn(GossipNode node)
+    /// <summary>Refuses a node that would keep locks or a cache for its own machine alone, while its silo is one of many.</summary>
+    public void Check(GossipNode node)
     {
-        if (LacksSeeds(node))
+        if (!LacksSeeds(node))
         {
-            LogApart(node.Logger);
+            return;
         }
+
+        var sharesData = node.Options.Table is not null || services.Any(static service => service.ServiceType == typeof(GossipApplicationPart));
+        if (sharesData && !HasAddress(node))
+        {
+            throw new GossipOptionsException([Problem]);
+        }
+
+        LogApart(node.Logger);
     }
+
+    private static bool HasAddress(GossipNode node) => node.Options is { BindAddress: not null } or { AdvertiseAddress: not null };
 
     private bool LacksSeeds(GossipNode node) => _isApartFromSilo && node.Options.GuessesSeeds() && !node.Options.IsIsolated;
 

@@ -19,6 +19,7 @@ internal sealed class NodeContext : INodeContext
     private readonly Throttle _callbackLogs = new(TimeProvider.System, ErrorLogPeriod);
     private readonly Throttle _workLogs = new(TimeProvider.System, ErrorLogPeriod);
     private volatile NodeRuntime? _runtime;
+    private volatile Exception? _endedLoop;
     private volatile GossipNodeState _state;
 
     public NodeContext(ILogger logger, TimeProvider time, TimeProvider threadTime, IMeterFactory? meterFactory)
@@ -39,6 +40,9 @@ internal sealed class NodeContext : INodeContext
     public TimeProvider ThreadTime { get; }
 
     public BackgroundGuard Guard { get; }
+
+    /// <summary>The error that has ended a background loop for good, while the rest of the node went on.</summary>
+    public Exception? EndedLoop => _endedLoop;
 
     public NodeRuntime? RuntimeOrNull => _runtime;
 
@@ -166,6 +170,9 @@ internal sealed class NodeContext : INodeContext
         return false;
     }
 
+    /// <summary>Fails the liveness check, because only a restart brings a loop back. The caller logs the error.</summary>
+    public void OnLoopEnded(Exception error) => _endedLoop ??= error;
+
     private void OnStepFailed(Exception error)
     {
         if (_runtime is { Stopped.IsCancellationRequested: false } runtime)
@@ -187,7 +194,8 @@ internal sealed class NodeContext : INodeContext
 
         if (error is GossipException || _state == GossipNodeState.Left)
         {
-            LogFailedWork(error); // a call that has failed in an orderly way leaves no broken state
+            OnLoopEnded(error); // a call that has failed in an orderly way leaves no broken state
+            LogFailedWork(error);
         }
         else
         {

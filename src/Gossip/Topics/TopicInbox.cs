@@ -1,3 +1,4 @@
+using Gossip.Messaging;
 using Gossip.Topics;
 
 namespace Gossip;
@@ -20,10 +21,10 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
     private readonly CancellationTokenRegistration _stopRegistration;
     private IAsyncDisposable? _subscription;
 
-    internal TopicInbox(string pattern, InboxBuffer buffer, CancellationToken stopped)
+    internal TopicInbox(string pattern, InboxBuffer buffer, MessageHandler add, CancellationToken stopped)
     {
         _buffer = buffer;
-        Messages = new Consumer(pattern, _buffer);
+        Messages = new Consumer(pattern, _buffer, add);
         _stopRegistration = stopped.UnsafeRegister(static buffer => ((InboxBuffer)buffer!).Complete(), _buffer);
     }
 
@@ -57,7 +58,7 @@ public sealed class TopicInbox : IAsyncEnumerable<MessageContext>, IAsyncDisposa
 
     internal void Attach(IAsyncDisposable subscription) => _subscription = subscription;
 
-    private sealed class Consumer(string pattern, InboxBuffer buffer) : TopicConsumer(pattern, buffer.AddAsync, InOrder)
+    private sealed class Consumer(string pattern, InboxBuffer buffer, MessageHandler add) : TopicConsumer(pattern, add, InOrder)
     {
         public override int? QueuedCount => buffer.Count;
 

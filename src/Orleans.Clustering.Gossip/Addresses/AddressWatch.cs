@@ -37,7 +37,7 @@ internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch
         if (Interlocked.Exchange(ref _hasStarted, 1) == 0)
         {
             var stop = _stop.Token;
-            _ = Task.Run(() => RunAsync(stop), CancellationToken.None);
+            _ = node.Context.Guard.Watch(Task.Run(() => RunAsync(stop), CancellationToken.None));
         }
     }
 

@@ -18,4 +18,15 @@ public static class GossipHandlerClientBuilderExtensions
     public static IClientBuilder AddGossipHandler<THandler>(this IClientBuilder builder, HandlerOptions? options = null)
         where THandler : class =>
         builder.ConfigureServices(services => services.AddGossipHandler<THandler>(options));
+
+    /// <summary>
+    /// Adds a class that implements <see cref="IMessageMiddleware"/>, <see cref="IOutboundMiddleware"/>, or both. It runs for the application's messages,
+    /// each time in its own service scope.
+    /// </summary>
+    /// <param name="builder">The client builder.</param>
+    /// <returns>The client builder.</returns>
+    /// <exception cref="MessageTypeException">The class implements neither interface.</exception>
+    public static IClientBuilder AddGossipMiddleware<TMiddleware>(this IClientBuilder builder)
+        where TMiddleware : class =>
+        builder.ConfigureServices(static services => services.AddGossipMiddleware<TMiddleware>());
 }

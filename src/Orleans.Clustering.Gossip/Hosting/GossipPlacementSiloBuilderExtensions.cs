@@ -1,8 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
-using Orleans.Runtime.Placement;
 
 namespace Orleans.Hosting;
 
@@ -10,8 +8,8 @@ namespace Orleans.Hosting;
 public static class GossipPlacementSiloBuilderExtensions
 {
     /// <summary>
-    /// Lets this silo be cordoned and drained (see <see cref="GossipSilos"/>), and makes it respect cordons and <see cref="RequireTagFromAttribute{TRule}"/>
-    /// when it places grains. The silo must also call <c>AddGossip</c> or <c>UseGossipClustering</c>. A rolling update can add or remove this call.
+    /// Lets this silo be cordoned and drained (see <see cref="GossipSilos"/>), and move its grains. The silo must also call <c>AddGossip</c> or
+    /// <c>UseGossipClustering</c>. A rolling update can add or remove this call.
     /// </summary>
     /// <param name="builder">The silo builder.</param>
     /// <param name="configure">Sets the options, or null for the defaults.</param>
@@ -30,8 +28,6 @@ public static class GossipPlacementSiloBuilderExtensions
             return builder;
         }
 
-        services.AddSingleton(Create<Placer>);
-        services.Replace(ServiceDescriptor.Singleton(static provider => new PlacementDirectorResolver(new NarrowedDirectors(provider))));
         AddObservers(services);
         services.AddSingleton<GrainClasses>();
         services.AddSingleton<StateInspector>().AddSingleton<SiloManifests>();
@@ -49,10 +45,7 @@ public static class GossipPlacementSiloBuilderExtensions
     /// <summary>Adds the services that follow each activation.</summary>
     private static void AddObservers(IServiceCollection services)
     {
-        // A grain's tag comes first, because the listeners of LocalGrains ask for it.
-        services.AddSingleton<TagRules>().AddSingleton<GrainTags>().AddSingleton<LocalGrains>();
-        services.AddSingleton<IConfigureGrainContextProvider>(static provider => provider.GetRequiredService<GrainTags>());
-        services.AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<GrainTags>());
+        services.AddSingleton<LocalGrains>();
         services.AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<LocalGrains>());
         NotingStateFactory.Register(services);
 

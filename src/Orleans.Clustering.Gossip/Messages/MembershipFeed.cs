@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Gives Orleans' membership to the node, which sends the application's messages by it.</summary>
-internal sealed class MembershipFeed(GossipNode node, IServiceProvider services, ILogger<MembershipFeed> logger) : SiloTask(logger)
+internal sealed class MembershipFeed(GossipNode node, IServiceProvider services, ILogger<MembershipFeed> logger) : SiloTask(node, logger)
 {
     public static void Give(GossipNode node, IEnumerable<(SiloAddress Address, SiloStatus Status)> silos) => node.Messages.HostLink.Follow(
         silos.ToDictionary(static silo => SiloRow.KeyOf(silo.Address), static silo => StateOf(silo.Status), StringComparer.Ordinal));
@@ -20,12 +20,12 @@ internal sealed class MembershipFeed(GossipNode node, IServiceProvider services,
             var updates = services.GetRequiredService<IClusterMembershipService>().MembershipUpdates;
             await foreach (var snapshot in updates.WithCancellation(Stopping).ConfigureAwait(false))
             {
-                Give(node, snapshot.Members.Values.Select(static silo => (silo.SiloAddress, silo.Status)));
+                Give(Node, snapshot.Members.Values.Select(static silo => (silo.SiloAddress, silo.Status)));
             }
         }
         finally
         {
-            Give(node, []); // the node outlives the silo, and would never learn of another death
+            Give(Node, []); // the node outlives the silo, and would never learn of another death
         }
     }
 

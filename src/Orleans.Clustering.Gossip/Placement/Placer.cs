@@ -3,13 +3,14 @@ using Orleans.Runtime.Placement;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Lets a grain's own director choose among the silos that have the grain's tag and no cordon. It reads only this silo's view.</summary>
-internal sealed class Placer(GossipSilos silos, GrainTags tags, LocalGrains grains, IGrainContextAccessor current)
+/// <remarks>Only a silo with <c>AddGossipPlacement</c> has <see cref="LocalGrains"/>.</remarks>
+internal sealed class Placer(GossipSilos silos, GrainTags tags, IGrainContextAccessor current, LocalGrains? grains = null)
 {
     public Task<SiloAddress> PlaceAsync(IPlacementDirector director, PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
     {
         // Orleans places a migrating grain in that grain's own turn, and any other grain outside of all turns.
         var migrating = current.GrainContext is { } running && running.GrainId == target.GrainIdentity ? running : null;
-        if (migrating is not null && grains.Find(migrating)?.Departure is { } departure)
+        if (migrating is not null && grains?.Find(migrating)?.Departure is { } departure)
         {
             return PlaceDepartingAsync(departure, context);
         }

@@ -96,6 +96,58 @@ public sealed class ScopedHandlerTests
         }
     }
 
+    [Theory]
+    [InlineData("class", null)]
+    [InlineData("forwarding factory", null)]
+    [InlineData("other class", "Refusing")]
+    [InlineData("decorating factory", "Refusing")]
+    [InlineData("open decorator", "Refusing")]
+    public async Task Start_fails_if_no_message_would_reach_a_registration_of_the_interface(string registration, string? skipped)
+    {
+        await using var cluster = new LocalCluster();
+        using var host = Build(cluster.Options(), services =>
+        {
+            services.AddSingleton(new Uses()).AddScoped<Resource>().AddGossipHandler<OrderHandler>();
+            _ = registration switch
+            {
+                "class" => services.AddScoped<IMessageHandler<Order>, OrderHandler>(),
+                "forwarding factory" => services.AddScoped<IMessageHandler<Order>>(static provider => provider.GetRequiredService<OrderHandler>()),
+                "other class" => services.AddScoped<IMessageHandler<Order>, Refusing<Order>>(),
+                "decorating factory" => services.AddScoped<IMessageHandler<Order>>(static _ => new Refusing<Order>()),
+                _ => services.AddScoped(typeof(IMessageHandler<>), typeof(Refusing<>)),
+            };
+        });
+
+        var error = await Record.ExceptionAsync(() => host.StartAsync(Token));
+        await host.StopAsync(Token);
+
+        Assert.Equal(skipped is null, error is null);
+        Assert.True(skipped is null || (error is MessageTypeException && error.Message.Contains(skipped, StringComparison.Ordinal)), $"{error}");
+    }
+
+    [Fact]
+    public async Task Middleware_from_the_container_guards_the_handlers_of_the_application()
+    {
+        await using var cluster = new LocalCluster();
+        var uses = new Uses();
+        using var host = Build(cluster.Options(), services => services
+            .AddSingleton(uses).AddScoped<Resource>().AddGossipHandler<OrderHandler>().AddGossipMiddleware<OnlyTea>().AddGossipMiddleware<OnlyTea>());
+        await host.StartAsync(Token);
+        var messages = host.Services.GetRequiredService<GossipNode>().Messages;
+        using var ofLibrary = messages.Handle(MessageTypeNumber.FirstLibrary, static (_, _) => default);
+        var self = Target.All.IncludingSelf();
+
+        var refused = await messages.SendAsync(self, new Order(1, "milk"), cancellationToken: Token);
+        var handled = await messages.SendAsync(self, new Order(2, "tea"), cancellationToken: Token);
+        var passed = await messages.SendAsync(self, MessageTypeNumber.FirstLibrary, MessagePayload.Empty, cancellationToken: Token);
+
+        Assert.Equal(SendOutcome.Failed, refused.Targets[0].Outcome);
+        Assert.True(handled.Succeeded && passed.Succeeded);
+        Assert.Equal((1, 3, 3), (uses.Orders, uses.Made, uses.Disposed));
+        Assert.Throws<MessageTypeException>(static () => new ServiceCollection().AddGossipMiddleware<OrderHandler>());
+        await host.StopAsync(Token);
+    }
+
     [Fact]
     public void Invalid_subscriber_is_refused_when_it_is_added()
     {
@@ -181,6 +233,20 @@ public sealed class ScopedHandlerTests
 
         public async Task StopAsync(CancellationToken cancellationToken) =>
             Result = await topics.PublishAsync("orders.eu", new Order(2, "tea"), Patient, cancellationToken);
+    }
+
+    private sealed class Refusing<T> : IMessageHandler<T>
+    {
+        public ValueTask HandleAsync(T message, MessageContext context, CancellationToken cancellationToken) => throw new UnauthorizedAccessException();
+    }
+
+    private sealed class OnlyTea(Resource resource) : IMessageMiddleware
+    {
+        public ValueTask<MessagePayload> InvokeAsync(MessageContext context, MessageNext next, CancellationToken cancellationToken)
+        {
+            Assert.NotNull(resource);
+            return context.Read<Order>() == new Order(2, "tea") ? next(context, cancellationToken) : throw new UnauthorizedAccessException();
+        }
     }
 
     private sealed class StackHandler : IMessageHandler<Stack<int>>

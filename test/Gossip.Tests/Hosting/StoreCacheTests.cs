@@ -21,6 +21,23 @@ public sealed class StoreCacheTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task Named_applications_have_their_own_entries()
+    {
+        var store = new MemoryUser(_cluster).Store;
+        string?[] names = [null, "shop", "shop/a", "billing"];
+        var caches = Array.ConvertAll(names, name => new StoreCache(store, new TestClock(), name));
+        string[] keys = ["b", "a/b", "#application/shop/b", new('x', 600)];
+        var entries = caches.SelectMany(_ => keys, static (cache, key) => (Cache: cache, Key: key)).Index().ToList();
+
+        foreach (var (index, (cache, key)) in entries)
+        {
+            await cache.SetAsync(key, [(byte)index], new(), Token);
+        }
+
+        Assert.All(entries, static entry => Assert.Equal([(byte)entry.Index], entry.Item.Cache.Get(entry.Item.Key)!));
+    }
+
+    [Fact]
     public async Task Cache_prolongs_sliding_entries_until_their_absolute_end()
     {
         var time = new TestClock();

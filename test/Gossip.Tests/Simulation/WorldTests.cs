@@ -76,10 +76,16 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Slow]
     public Task Cache_serves_no_old_value_and_loses_no_entry_under_overlapping_faults() => PlayAsync($"caches 1 {LongAttribute.Size(sample: 3, whole: 30)}");
 
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
+    public Task At_most_one_side_of_any_split_serves_the_cache() => PlayAsync($"caches 1 {LongAttribute.Size(sample: 5, whole: 100)} any-splits");
+
     [Theory]
     [InlineData("skipped-copy", "lost entry")]
     [InlineData("skipped-removal", "old value")]
     [InlineData("skipped-invalidation", "old copy")]
+    [InlineData("second-cache", "old (value|copy)")]
     [InlineData("long-lease", "old (value|copy)")]
     [Long(IsPatient = true)]
     public async Task Injected_bug_of_the_cache_is_found(string bug, string rule) =>

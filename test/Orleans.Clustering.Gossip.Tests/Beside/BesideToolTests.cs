@@ -141,7 +141,7 @@ public sealed class BesideToolTests : IAsyncDisposable
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddSingleton(silo.Get<GossipNode>());
         await using var application = builder.Build();
-        application.MapGossipDashboard("/cluster");
+        application.MapGossipDashboard("/cluster").AllowAnonymous();
         await application.StartAsync(Token);
         using var client = new HttpClient();
         using var events = new StreamReader(await client.GetStreamAsync(application.Urls.First() + "/cluster/events", Token));

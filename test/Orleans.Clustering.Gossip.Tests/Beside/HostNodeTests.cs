@@ -47,6 +47,17 @@ public sealed class HostNodeTests
         await seed.UntilHealthAsync(HealthStatus.Healthy, "Members present: 2");
     }
 
+    [Fact]
+    public async Task Node_that_stays_apart_on_loopback_may_keep_no_locks()
+    {
+        await using var cluster = new DatabaseCluster(Database.Redis);
+
+        var refused = await Assert.ThrowsAsync<GossipOptionsException>(() => cluster.AddAsync(builder =>
+            cluster.UseSilo(builder.AddGossip(static options => (options.ClusterName, options.Table) = ("apart", new TableOptions())))));
+
+        Assert.Contains("silo.AddGossip()", refused.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("Tags", "web", true)]
     [InlineData("Table:InitialNodes", "3", true)]

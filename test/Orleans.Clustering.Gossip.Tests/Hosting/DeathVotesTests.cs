@@ -56,11 +56,8 @@ public sealed class DeathVotesTests : IDisposable
     }
 
     [Fact]
-    public void Key_that_needs_voters_only_warns_beside_another_provider()
-    {
-        Assert.Null(Read("StopWithoutMajorityAfter=2s").StopWithoutMajorityAfter);
-        Assert.Contains("StopWithoutMajorityAfter has no effect", Assert.Single(_warnings.Lines), StringComparison.Ordinal);
-    }
+    public void Key_that_needs_voters_is_not_ignored_beside_another_provider() =>
+        Assert.Equal(TimeSpan.FromSeconds(2), Read("StopWithoutMajorityAfter=2s").StopWithoutMajorityAfter); // and validation refuses it
 
     [Fact]
     public void Misspelled_option_gets_one_warning_with_its_name()

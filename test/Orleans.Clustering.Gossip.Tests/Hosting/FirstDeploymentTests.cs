@@ -113,32 +113,33 @@ public sealed class FirstDeploymentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Provider_that_replaces_ours_causes_a_warning_on_silos_and_clients()
+    public async Task Provider_that_replaces_ours_prevents_the_start_of_silos_and_clients()
     {
         var address = LocalCluster.NewAddress();
         var gateway = FreePorts.FindConsecutive(1);
 
-        await NewSilo(address, [], silo => silo.UseLocalhostClustering(FreePorts.FindConsecutive(1), gateway)).StartAsync(Token);
-        Assert.Single(_warnings.Lines, IsAboutReplacement);
-        await NewClient(address, client => client.UseLocalhostClustering(gateway)).StartAsync(Token);
+        var ofSilo = await Assert.ThrowsAsync<OrleansConfigurationException>(
+            () => NewSilo(address, [], silo => silo.UseLocalhostClustering(FreePorts.FindConsecutive(1), gateway)).StartAsync(Token));
+        var ofClient = await Assert.ThrowsAsync<OrleansConfigurationException>(
+            () => NewClient(address, client => client.UseLocalhostClustering(gateway)).StartAsync(Token));
 
-        Assert.Equal(2, _warnings.Lines.Count(IsAboutReplacement));
+        Assert.All([ofSilo.Message, ofClient.Message], static text => Assert.True(IsAboutReplacement(text), text));
     }
 
     [Fact]
-    public async Task Decorator_of_our_table_causes_no_warning()
+    public async Task Decorator_of_our_table_is_no_replacement()
     {
-        await NewSilo(LocalCluster.NewAddress(), [], static silo =>
+        var starting = NewSilo(LocalCluster.NewAddress(), [], static silo =>
         {
             var ours = silo.Services.Last(static service => service.ServiceType == typeof(IMembershipTable));
             silo.Services.AddSingleton(provider => (IMembershipTable)ours.ImplementationFactory!(provider));
         }).StartAsync(Token);
 
-        Assert.DoesNotContain(_warnings.Lines, IsAboutReplacement);
+        Assert.Null(await Record.ExceptionAsync(() => starting));
     }
 
     [Fact]
-    public async Task Table_of_an_in_process_test_cluster_causes_no_warning()
+    public async Task Table_of_an_in_process_test_cluster_is_no_replacement()
     {
         var builder = new TestingHost.InProcessTestClusterBuilder(initialSilosCount: 1);
         builder.Options.ConfigureFileLogging = false;
@@ -146,9 +147,7 @@ public sealed class FirstDeploymentTests : IAsyncDisposable
             silo.UseGossipClustering(static options => options.BindAddress = LocalCluster.AnyPort).Services.AddSingleton<ILoggerProvider>(_warnings));
         await using var cluster = builder.Build();
 
-        await cluster.DeployAsync(Token);
-
-        Assert.DoesNotContain(_warnings.Lines, IsAboutReplacement);
+        Assert.Null(await Record.ExceptionAsync(() => cluster.DeployAsync(Token)));
     }
 
     public async ValueTask DisposeAsync()

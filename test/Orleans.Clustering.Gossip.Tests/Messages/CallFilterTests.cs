@@ -1,6 +1,6 @@
+using System.Collections.Concurrent;
 using Gossip;
 using Gossip.Tests.Transport;
-using Gossip.Tests.Wire;
 using Shop;
 using Xunit;
 
@@ -13,40 +13,89 @@ public sealed class CallFilterTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Middleware_guards_handlers_and_its_absence_is_logged_once()
+    public async Task Filter_decides_on_each_kind_of_handler_and_sees_the_message()
+    {
+        ConcurrentQueue<(object? Message, object? Topic)> seen = [];
+        await using var cluster = new DatabaseCluster(Database.Redis);
+        var silo = await cluster.AddSiloAsync(silo => silo.AddGossip().AddIncomingGrainCallFilter(call =>
+        {
+            if (call.Grain is IMessageGateGrain)
+            {
+                seen.Enqueue((call.Request.GetArgument(0), call.Request.GetArgument(1)));
+            }
+
+            return FilterAsync(call, call.Grain is IMessageGateGrain);
+        }));
+        var node = silo.Get<GossipNode>();
+        var handled = 0;
+        node.Messages.Handle<string>((_, _, _) => Count());
+        node.Messages.HandleInline<int>((_, _) => Interlocked.Increment(ref handled));
+        node.Messages.HandleRequest<bool, bool>(static (flag, _, _) => new(flag));
+        await node.Topics.SubscribeAsync<string>("prices", (_, _, _) => Count(), null, Token);
+        await using var inbox = await node.Topics.OpenInboxAsync("orders", null, Token);
+        Func<Task<bool>>[] calls =
+        [
+            async () => (await node.Messages.SendAsync(Target.Silos(), "tea", null, Token)).Succeeded,
+            async () => (await node.Messages.SendAsync(Target.Silos(), 7, null, Token)).Succeeded,
+            async () => await Record.ExceptionAsync(() => node.Messages.RequestAsync<bool, bool>(Target.Silos(), true, null, Token)) is null,
+            async () => (await node.Topics.PublishAsync("prices", "3", null, Token)).Succeeded,
+            async () => (await node.Topics.PublishAsync("orders", "2", null, Token)).Succeeded,
+        ];
+
+        foreach (var call in calls)
+        {
+            Assert.False(await call());
+        }
+
+        Assert.Equal([("tea", null), (7, null), (true, null), ("3", "prices")], seen.Take(4));
+        Assert.IsType<MessageContext>(seen.Last().Message);
+        Assert.Equal(0, handled);
+        RequestContext.Set("user", "ana");
+        foreach (var call in calls)
+        {
+            Assert.True(await call());
+        }
+
+        Assert.Equal(3, handled);
+
+        ValueTask Count()
+        {
+            Interlocked.Increment(ref handled);
+            return default;
+        }
+    }
+
+    [Fact]
+    public async Task Identity_that_the_silo_gives_its_own_calls_admits_no_message()
+    {
+        await using var cluster = new DatabaseCluster(Database.Redis);
+        var silo = await cluster.AddSiloAsync(static silo => silo.AddGossip()
+            .AddIncomingGrainCallFilter(static call => FilterAsync(call, call.Grain is IMessageGateGrain))
+            .AddOutgoingGrainCallFilter(static call =>
+            {
+                RequestContext.Set("user", "the silo");
+                return call.Invoke();
+            }));
+        var node = silo.Get<GossipNode>();
+        node.Messages.HandleRequest<bool, bool>(static (flag, _, _) => new(flag));
+
+        var refusal = await Assert.ThrowsAsync<RemoteHandlerException>(() => node.Messages.RequestAsync<bool, bool>(Target.Silos(), true, null, Token));
+
+        Assert.Equal("No user.", refusal.RemoteMessage);
+    }
+
+    [Fact]
+    public async Task Middleware_of_a_client_adds_the_user_that_the_filter_demands()
     {
         await using var cluster = new DatabaseCluster(Database.Redis);
         var silo = await cluster.AddSiloAsync(
-            static silo => silo.AddGossip().AddIncomingGrainCallFilter(static call => FilterAsync(call, call.Grain is IAmbientGrain)));
-        var node = silo.Get<GossipNode>();
+            static silo => silo.AddGossip().AddIncomingGrainCallFilter(static call => FilterAsync(call, call.Grain is IMessageGateGrain or IAmbientGrain)));
         var grain = silo.Get<IGrainFactory>().GetGrain<IAmbientGrain>(0);
-        node.Messages.HandleRequest<bool, string>(async (callsGrain, _, _) => callsGrain ? await grain.GetAsync("user") : "handled");
-        var currentUser = new AsyncLocal<string?>();
-        using (DemandUser(node))
-        using (AddUser(node, currentUser))
-        {
-            await Assert.ThrowsAsync<UnauthorizedAccessException>(() => grain.GetAsync("user"));
-            var refusal = await Assert.ThrowsAsync<RemoteHandlerException>(() => AskAsync(callsGrain: false));
-            Assert.Equal("No user.", refusal.RemoteMessage);
+        silo.Get<GossipNode>().Messages.HandleRequest<bool, string>(async (_, _, _) => await grain.GetAsync("user"));
+        var client = await cluster.AddClientAsync(static client => client.AddGossip().AddGossipMiddleware<AddUser>());
 
-            currentUser.Value = "ana";
-            Assert.Equal("ana", await AskAsync(callsGrain: true));
-            Assert.Null(RequestContext.Get("user"));
-
-            using var renaming = node.Messages.Use(static (context, next, token) =>
-            {
-                RequestContext.Set("user", "guest");
-                return next(context, token);
-            });
-            Assert.Equal("guest", await AskAsync(callsGrain: true));
-        }
-
-        Assert.DoesNotContain(cluster.Warnings.Lines, IsAboutFilters);
-        Assert.Equal("handled", await AskAsync(callsGrain: false));
-        Assert.Equal("handled", await AskAsync(callsGrain: false));
-        Assert.Single(cluster.Warnings.Lines, IsAboutFilters);
-
-        Task<string> AskAsync(bool callsGrain) => node.Messages.RequestAsync<bool, string>(Target.All.IncludingSelf(), callsGrain, null, Token);
+        Assert.Equal("ana", await client.Get<GossipNode>().Messages.RequestAsync<bool, string>(Target.Silos(), true, null, Token));
+        Assert.Null(RequestContext.Get("user"));
     }
 
     [Fact]
@@ -78,40 +127,15 @@ public sealed class CallFilterTests
         Assert.Equal("price", await node.Messages.RequestAsync<string, string>(Target.All, "price", null, Token));
     }
 
-    [Theory]
-    [InlineData("node.Messages.Use(")]
-    [InlineData("node.Messages.UseOutbound(")]
-    public void Manual_shows_the_middleware_of_these_tests(string start)
-    {
-        var example = RepositoryFile.Read("docs", "orleans", "messages.md").Split(start)[1].Split("```")[0];
-        var source = RepositoryFile.Read("test", "Orleans.Clustering.Gossip.Tests", "Messages", "CallFilterTests.cs");
-
-        Assert.Contains(string.Concat(example.Split()), string.Concat(source.Split()), StringComparison.Ordinal);
-    }
-
-    internal static bool IsAboutFilters(string line) => line.Contains("bypass this host's grain call filters", StringComparison.Ordinal);
-
     private static Task FilterAsync(IIncomingGrainCallContext call, bool isGuarded) =>
         isGuarded && RequestContext.Get("user") is null ? throw new UnauthorizedAccessException("No user.") : call.Invoke();
 
-    private static IDisposable DemandUser(GossipNode node) => node.Messages.Use((context, next, token) =>
+    private sealed class AddUser : IOutboundMiddleware
     {
-        var isFromLibrary = context.Type < MessageTypeNumber.Unregistered; // such as the cache or SignalR
-        if (!isFromLibrary && RequestContext.Get("user") is null)
+        public ValueTask<OutboundResult> InvokeAsync(OutboundMessage message, OutboundNext next, CancellationToken cancellationToken)
         {
-            throw new UnauthorizedAccessException("No user.");
+            RequestContext.Set("user", "ana");
+            return next(message, cancellationToken);
         }
-
-        return next(context, token);
-    });
-
-    private static IDisposable AddUser(GossipNode node, AsyncLocal<string?> currentUser) => node.Messages.UseOutbound((message, next, token) =>
-    {
-        if (currentUser.Value is { } user)
-        {
-            RequestContext.Set("user", user);
-        }
-
-        return next(message, token);
-    });
+    }
 }

@@ -34,7 +34,7 @@ public sealed class OrleansMessageHostTests
 
         RequestContext.Set("token", "kept");
         RequestContext.Set("local", new Unserializable());
-        await AssertEachCallSeesAsync("kept", client, silo);
+        await AssertEachCallThrowsAsync<PayloadException>(client, silo);
 
         RequestContext.Clear();
         foreach (var length in (int[])[1500, 3000, 95 << 10])
@@ -77,7 +77,7 @@ public sealed class OrleansMessageHostTests
         using var ofGossip = Listen("Gossip", page, spans);
         await AssertEachCallSeesAsync(expected, client, silo);
         Assert.Equal(["Gossip"], spans.Where(static span => span.OperationName == "gossip.handle").Select(static span => span.Source.Name).Distinct());
-        Assert.DoesNotContain(warnings.Lines, CallFilterTests.IsAboutFilters); // the filters for traces are Orleans' own
+        Assert.False(silo.Messages.Service.Hosted.Host!.HasFilters); // the filters for traces are Orleans' own
     }
 
     /// <summary>Samples only one trace, because other tests run in this process.</summary>

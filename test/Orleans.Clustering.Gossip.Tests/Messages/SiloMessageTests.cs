@@ -40,7 +40,9 @@ public sealed class SiloMessageTests
         await ExpectAsync(await client.Messages.SendAsync(Target.Tag("web").IncludingSelf(), message, Sending, Token), "7, ann/12/paid, ");
         RequestContext.Clear();
         var unreadable = Sending with { Headers = new Dictionary<string, string> { ["orleans.request-context"] = "AAAA" } };
-        await ExpectAsync(await client.Messages.SendAsync(Target.All, message, unreadable, Token), "7, , ");
+        var refused = await client.Messages.SendAsync(Target.All, message, unreadable, Token);
+        Assert.Equal([SendOutcome.Failed], refused.Targets.Select(static target => target.Outcome).Distinct());
+        Assert.Contains("RequestContext", $"{refused}", StringComparison.Ordinal);
         Assert.Equal([grain], (await first.Store.SetAsync<List<object>>("grains", [grain], Token))!.Read<List<object>>());
 
         first.Messages.HandleRequest<Payment, Payment>(static (payment, _, _) => new(payment));

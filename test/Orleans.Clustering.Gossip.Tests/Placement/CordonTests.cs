@@ -1,5 +1,7 @@
 using Gossip;
 using Gossip.Tests.Transport;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime.Placement;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -106,10 +108,10 @@ public sealed class CordonTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Silo_without_the_feature_fails_no_placement_and_its_strays_move_on()
+    public async Task Silo_that_ignores_cordons_fails_no_placement_and_its_strays_move_on()
     {
         await _cluster.StartAsync(2);
-        await _cluster.AddAsync(static silo => silo.AddGossip());
+        await _cluster.AddAsync(static silo => silo.AddGossip().Services.AddSingleton(static provider => new PlacementDirectorResolver(provider)));
         await _cluster.UntilAcquaintedAsync();
         await _cluster.CordonAsync(1);
 
@@ -118,7 +120,6 @@ public sealed class CordonTests : IAsyncDisposable
         await Awaiting.UntilAsync(() => _cluster.CountOn(1) == 0);
 
         Assert.Equal([0, 2], await _cluster.FindAsync(grains, expectedCount: 2));
-        Assert.NotEmpty(await _cluster.FindAsync(_cluster.New<RegionTally>(30, caller: 2, "eu/")));
         Assert.Contains(
             "AddGossipPlacement", (await Assert.ThrowsAsync<GossipClusteringException>(() => _cluster.CordonAsync(2))).Message, StringComparison.Ordinal);
     }

@@ -48,7 +48,6 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await _cluster.StopAsync(1).WaitAsync(Token);
 
         Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("drain timed out", StringComparison.Ordinal));
-        Assert.Contains(_cluster.Hosts.Warnings.Lines, AsksForTimeout);
         await Awaiting.UntilAsync(() => _cluster[0].Membership().GetSiloStatus(stopping) == SiloStatus.Dead);
         Assert.Equal([0], await _cluster.FindAsync(grains));
     }
@@ -94,13 +93,12 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Drain_counts_its_time_from_the_signal()
+    public async Task Drain_has_three_seconds_from_the_signal_by_default()
     {
-        await StartAsync(static _ => { });
+        await StartAsync(static options => options.DrainOnStopTimeout = null);
         await _cluster.FillAsync<PlainTally>(1, 5);
-        _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromSeconds(2);
         _cluster[1].Get<IHostApplicationLifetime>().StopApplication();
-        await Task.Delay(TimeSpan.FromSeconds(1.1), TimeProvider.System, Token); // as a service that waits for a load balancer
+        await Task.Delay(TimeSpan.FromSeconds(3.1), TimeProvider.System, Token); // as a service that waits for a load balancer
 
         await PrepareStopAsync(Token);
 
@@ -133,7 +131,6 @@ public sealed class DrainOnStopTests : IAsyncDisposable
 
         Assert.Equal(20, _cluster.Life.Saves.Count);
         Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("drain timed out", StringComparison.Ordinal));
-        Assert.DoesNotContain(_cluster.Hosts.Warnings.Lines, AsksForTimeout);
     }
 
     [Fact]
@@ -284,8 +281,6 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         Assert.Equal(20, _cluster.Life.Saves.Count(static reason => reason != DeactivationReasonCode.Migrating));
     }
 
-    private static bool AsksForTimeout(string line) => line.Contains("Set GossipPlacementOptions.DrainOnStopTimeout", StringComparison.Ordinal);
-
     /// <summary>Runs the part of the second silo's stop that comes before its hosted services. The rest gets ample time.</summary>
     private async Task PrepareStopAsync(CancellationToken outOfTime)
     {
@@ -297,7 +292,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     private Task StartAsync(Action<GossipPlacementOptions> configure) => _cluster.StartAsync(2, silo => silo
         .AddDistributedGrainDirectory()
         .Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromMinutes(10))
-        .AddGossipPlacement(static options => options.DrainOnStop = true)
+        .AddGossipPlacement(static options => (options.DrainOnStop, options.DrainOnStopTimeout) = (true, TimeSpan.FromMinutes(5)))
         .AddGossipPlacement(configure));
 #pragma warning restore ORLEANSEXP003
 

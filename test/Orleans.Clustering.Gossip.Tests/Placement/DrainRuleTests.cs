@@ -252,7 +252,8 @@ public sealed class DrainRuleTests : IAsyncDisposable
         first.ForEach(static grain => grain.Deactivate(new(DeactivationReasonCode.ActivationIdle, "idle")));
         await Task.WhenAll(first.Select(static grain => grain.Deactivated));
 
-        Assert.Equal([1], await _cluster.FindAsync(strays, expectedCount: 1));
+        Assert.Equal([1], await _cluster.FindAsync(strays[..3], expectedCount: 1));
+        Assert.Equal([0], await _cluster.FindAsync(strays[3..], expectedCount: 1));
         await Awaiting.UntilAsync(async () => await _cluster.FindAsync(strays[2..]) is [0]);
 
         Assert.Equal([1], await _cluster.FindAsync(strays[..2], expectedCount: 2));

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Tests.Transport;
 using Orleans.Configuration;
 using Xunit;
 
@@ -36,6 +37,49 @@ public sealed class GrainTagTests : IAsyncDisposable
         Assert.Equal("35 moved", $"{result}");
         Assert.Equal([2], await _cluster.FindAsync(tagged, expectedCount: 2));
         Assert.Equal([1], await _cluster.FindAsync(others, expectedCount: 2));
+    }
+
+    [Fact]
+    public async Task Rule_holds_without_AddGossipPlacement()
+    {
+        await _cluster.AddAsync(static silo => silo.AddGossip(static options => options.Tags.Add("region-us")));
+        var error = await Assert.ThrowsAnyAsync<OrleansException>(() => _cluster.New<RegionTally>(1, prefix: "eu/")[0].AddAsync());
+        Assert.Contains("'region-eu'", error.Message, StringComparison.Ordinal);
+
+        await _cluster.AddAsync(static silo => silo.AddGossip());
+        await _cluster.TagAsync(1, "region-eu");
+        Assert.Equal([1], await _cluster.FindAsync(_cluster.New<RegionTally>(30, prefix: "eu/")));
+    }
+
+    [Fact]
+    public async Task Grain_that_a_silo_without_its_rule_misplaces_runs_no_call_there()
+    {
+        var plain = await _cluster.Hosts.AddSiloAsync(
+            static silo => silo.Configure<GrainTypeOptions>(static options => options.Classes.Remove(typeof(RegionTally))));
+        await _cluster.StartAsync(2);
+        await Task.WhenAll(_cluster.TagAsync(0, "region-us"), _cluster.TagAsync(1, "region-eu"));
+        await Awaiting.UntilAsync(() => plain.Get<IClusterManifestProvider>().Current.Silos.Count == 3);
+
+        var grains = Enumerable.Range(0, 40).Select(i => plain.Get<IGrainFactory>().GetGrain<ITallyGrain>($"eu/{i}", typeof(RegionTally).FullName));
+
+        Assert.Equal([1], await _cluster.FindAsync(grains, expectedCount: 1));
+        Assert.Equal(40, _cluster.Storage.Reads);
+    }
+
+    [Fact]
+    public async Task Remembered_address_brings_no_grain_to_a_silo_that_has_lost_its_tag()
+    {
+        await _cluster.StartAsync(3);
+        await _cluster.TagAsync(1, "gpu");
+        var grains = _cluster.New<GpuTally>(20);
+        Assert.Equal([1], await _cluster.FindAsync(grains));
+        await _cluster[1].Get<GossipNode>().RemoveTagAsync("gpu", Token);
+        await _cluster.TagAsync(2, "gpu");
+        await Awaiting.UntilAsync(() => !Silos.TagsOf(_cluster[1].Address()).Contains("gpu"));
+        await _cluster[1].Get<IGrainFactory>().GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero, Token);
+        await Awaiting.UntilAsync(() => _cluster.CountOn(1) == 0);
+
+        Assert.Equal([2], await _cluster.FindAsync(grains, expectedCount: 1));
     }
 
     [Fact]

@@ -24,8 +24,13 @@ public static class GossipApplicationExtensions
     public static IServiceCollection AddGossipApplication(this IServiceCollection services, string part, bool needsMember)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(part);
+        return services.AddGossip().AddPart(part, needsMember);
+    }
+
+    internal static IServiceCollection AddPart(this IServiceCollection services, string part, bool needsMember)
+    {
         var added = new GossipApplicationPart(part, needsMember);
-        services.AddGossip().AddSingleton(added).AddHostedService<SharingWarning>().AddOptions<GossipOptions>()
+        services.AddSingleton(added).AddHostedService<SharingWarning>().AddOptions<GossipOptions>()
             .Validate(options => !needsMember || !options.Client, $"Only members of the cluster can use the {part}. Remove Gossip:Client.")
             .PostConfigure<IServiceProvider>((options, provider) =>
             {

@@ -164,7 +164,8 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
             }
             else if (!GossipAddress.TryParse(seed, out _) && TextValue.SplitList(seed).Skip(1).Any())
             {
-                failures.Add($"{nameof(options.Seeds)} contains '{seed}', which is several addresses: add each address as its own entry.");
+                failures.Add(
+                    $"{nameof(options.Seeds)} contains '{GossipAddressParser.Quote(seed)}', which is several addresses: add each address as its own entry.");
             }
             else if (CheckAddress(nameof(options.Seeds), seed, text => GossipAddress.Parse(text), failures) is { Ip: { } ip }
                 && listensOnLoopback && !IPAddress.IsLoopback(ip))

@@ -46,7 +46,7 @@ internal static class WebOptionsCheck
 
         if (!WebAddress.TryParse(web.Address, out var address, out var problem))
         {
-            failures.Add($"{Address}: '{web.Address}' is not valid: {problem}. {Example}");
+            failures.Add($"{Address}: '{GossipAddressParser.Quote(web.Address)}' is not valid: {problem}. {Example}");
             return;
         }
 

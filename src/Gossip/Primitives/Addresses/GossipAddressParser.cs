@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Text.RegularExpressions;
 
 namespace Gossip.Primitives;
 
@@ -17,7 +18,7 @@ internal enum AddressUse
 }
 
 /// <summary>Parses a <see cref="GossipAddress"/>. For invalid input, it describes the problem and how to fix it.</summary>
-internal static class GossipAddressParser
+internal static partial class GossipAddressParser
 {
     public const string ServicePrefix = "srv+";
     public const char AddressSeparator = '|';
@@ -29,6 +30,13 @@ internal static class GossipAddressParser
     /// <summary>The length of the longest address: a host and port, a separator and a URL.</summary>
     private const int MaxLength = HostAndPort.MaxLength + 1 + WebAddress.MaxSize;
 
+    /// <summary>Takes the place of a problem that could quote a part of the secret.</summary>
+    private const string HasSecret = "an address cannot contain a user, a password or parameters; for a token, set GossipOptions.Web.Token";
+
+    /// <summary>Everything before an '@', and after a '?' or '='.</summary>
+    [GeneratedRegex("^.*(?=@)|(?<=[?=]).+", RegexOptions.Singleline, matchTimeoutMilliseconds: Timeout.Infinite)]
+    private static partial Regex Secrets { get; }
+
     public static GossipAddress Parse(string text, AddressUse use)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -39,8 +47,11 @@ internal static class GossipAddressParser
     /// Creates the message for an invalid address. It quotes only the start of the text, because a user may pass the content of a file by mistake.
     /// </summary>
     public static string FormatError(string? text, string problem, AddressUse use = AddressUse.Dial) =>
-        $"'{UntrustedText.Clean(text, UntrustedText.MaxQuoted)}' is not a valid address: {UntrustedText.Clean(problem)}. "
+        $"'{Quote(text)}' is not a valid address: {UntrustedText.Clean(Secrets.IsMatch(text ?? "") ? HasSecret : problem)}. "
         + $"{HostExamples}{(use == AddressUse.Dial ? DialExamples : "")}.";
+
+    /// <summary>Makes an invalid address safe for a message. It may be a URL or a connection string with a password.</summary>
+    public static string Quote(string? text) => UntrustedText.Clean(Secrets.Replace(text ?? "", "***"), UntrustedText.MaxQuoted);
 
     public static bool TryParse(
         string? text, AddressUse use, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)

@@ -10,7 +10,7 @@ namespace Orleans.Clustering.Gossip;
 /// Suspends Orleans' rebalancer while this silo is cordoned. It would keep sending grains towards the emptiest silo, and those would move among the others,
 /// or be deactivated. Each suspension is short, so none outlasts a crash of this silo for long.
 /// </summary>
-internal sealed partial class RebalancerPause(GossipNode node, IServiceProvider services, ILogger<RebalancerPause> logger) : SiloTask(logger)
+internal sealed partial class RebalancerPause(GossipNode node, IServiceProvider services, ILogger<RebalancerPause> logger) : SiloTask(node, logger)
 {
     private static readonly TimeSpan Suspension = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -24,7 +24,7 @@ internal sealed partial class RebalancerPause(GossipNode node, IServiceProvider 
 
         while (true)
         {
-            await node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), Stopping).ConfigureAwait(false);
+            await Node.WaitForViewAsync(static view => SiloMetadata.IsCordoned(view.Local), Stopping).ConfigureAwait(false);
             await TrySuspendAsync(rebalancer).WaitAsync(Stopping).ConfigureAwait(false);
             await Task.Delay(Interval, TimeProvider.System, Stopping).ConfigureAwait(false);
         }

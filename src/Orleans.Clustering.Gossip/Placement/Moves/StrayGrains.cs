@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Moves on the grains that are activated here despite a cordon or a missing tag. Orleans skips placement if a caller remembers an earlier address, and a
-/// silo without <c>AddGossipPlacement</c> knows neither rule. Refusing such an activation could fail its call, because Orleans forwards a call only twice.
+/// Moves on the grains that are activated here despite a cordon, or that have migrated here despite a missing tag. Orleans skips placement if a caller
+/// remembers an earlier address. A cordon must fail no call, so it turns no grain away: Orleans forwards a call only twice.
 /// </summary>
 internal sealed partial class StrayGrains(
     GossipNode node,
@@ -16,14 +16,14 @@ internal sealed partial class StrayGrains(
     Destinations destinations,
     SiloManifests manifests,
     IClusterMembershipService membership,
-    ILogger<StrayGrains> logger) : SiloTask(logger)
+    ILogger<StrayGrains> logger) : SiloTask(node, logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<LocalGrain> _strays = new();
     private volatile bool _hasEnded;
 
-    private bool IsCordoned => SiloMetadata.IsCordoned(node.View.Local);
+    private bool IsCordoned => SiloMetadata.IsCordoned(Node.View.Local);
 
     private IEnumerable<SiloAddress> ActiveSilos =>
         membership.CurrentSnapshot.Members.Values.Where(static silo => silo.Status == SiloStatus.Active).Select(static silo => silo.SiloAddress);
@@ -79,7 +79,7 @@ internal sealed partial class StrayGrains(
     /// <summary>Two cordoned silos that do not hear each other would pass their strays back and forth without end.</summary>
     private bool HearsAllSilos()
     {
-        var heard = node.View.InState(MemberState.Alive).Select(SiloAddressMetadata.SiloOf).ToHashSet();
+        var heard = Node.View.InState(MemberState.Alive).Select(SiloAddressMetadata.SiloOf).ToHashSet();
         return ActiveSilos.All(heard.Contains);
     }
 
@@ -88,7 +88,7 @@ internal sealed partial class StrayGrains(
     /// </summary>
     private bool MayDeactivate(LocalGrain grain)
     {
-        var isEmptied = SiloMetadata.CordonOf(node.View.Local) is SiloMetadata.Draining or SiloMetadata.Drained;
+        var isEmptied = SiloMetadata.CordonOf(Node.View.Local) is SiloMetadata.Draining or SiloMetadata.Drained;
         return (isEmptied || destinations.IsMisplaced(grain)) && ActiveSilos.All(manifests.PublishesShapes);
     }
 

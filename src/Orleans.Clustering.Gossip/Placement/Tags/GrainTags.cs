@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using Microsoft.Extensions.Logging;
 using Orleans.Metadata;
 using Orleans.Runtime.Placement;
 
@@ -12,8 +11,7 @@ namespace Orleans.Clustering.Gossip;
 /// Knows the tags that grains require. A tag from the key is computed whenever it is needed. An activation keeps a tag from the
 /// <see cref="RequestContext"/> and takes it along, because a migration lacks the context of the first call. Thread-safe.
 /// </summary>
-internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logger)
-    : IConfigureGrainContextProvider, IConfigureGrainContext, IActivationWorkingSetObserver
+internal sealed class GrainTags(TagRules rules) : IConfigureGrainContextProvider, IConfigureGrainContext
 {
     private readonly ConcurrentDictionary<Type, string[]> _ofClasses = new();
     private readonly ConcurrentDictionary<GrainType, bool> _typesThatReadContext = new();
@@ -73,13 +71,17 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
         }
     }
 
-    /// <summary>Orleans calls this at the end of an activation, which still has the <see cref="RequestContext"/> of the first call.</summary>
-    public void OnAdded(IActivationWorkingSetMember member)
+    /// <summary>
+    /// Gets the tags that a new activation requires, by the <see cref="RequestContext"/> of its first call. An exception of the rule fails that call.
+    /// </summary>
+    public string[] RequiredByNew(IGrainContext grain)
     {
-        if (member is IGrainContext grain && FindKept(grain) is { HasMigrated: false } kept)
+        if (FindKept(grain) is { } kept)
         {
-            kept.Tag = ComputeForCurrentCall(grain.GrainId);
+            kept.Tag = rules.Find(grain.GrainId.Type)?.Invoke(grain.GrainId, RequestContext.Entries.ToDictionary(StringComparer.Ordinal));
         }
+
+        return RequiredBy(grain);
     }
 
     private static string[] ReadAttributes(Type grainClass) =>
@@ -106,23 +108,6 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
         return true;
     }
 
-    private string? ComputeForCurrentCall(GrainId grain)
-    {
-        try
-        {
-            return rules.Find(grain.Type)?.Invoke(grain, RequestContext.Entries.ToDictionary(StringComparer.Ordinal));
-        }
-        catch (Exception e)
-        {
-            LogRuleFailed(grain, e);
-            return null;
-        }
-    }
-
-    [LoggerMessage(82, LogLevel.Warning,
-        "The grain {Grain} may move to any silo, because its tag rule threw an exception. Change the rule so that it handles every context.")]
-    private partial void LogRuleFailed(GrainId grain, Exception error);
-
     private sealed class KeptTag : IGrainMigrationParticipant
     {
         /// <summary>The key of the tag in the migration context. An empty text means no tag.</summary>
@@ -130,13 +115,11 @@ internal sealed partial class GrainTags(TagRules rules, ILogger<GrainTags> logge
 
         public string? Tag { get; set; }
 
-        public bool HasMigrated { get; private set; }
-
         public void OnDehydrate(IDehydrationContext dehydrationContext) => dehydrationContext.TryAddValue(Key, Tag ?? "");
 
         public void OnRehydrate(IRehydrationContext rehydrationContext)
         {
-            HasMigrated = rehydrationContext.TryGetValue(Key, out string? tag);
+            rehydrationContext.TryGetValue(Key, out string? tag);
             Tag = tag is "" ? null : tag;
         }
     }

@@ -4,9 +4,9 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Places each grain of a class on a silo with the tag that a rule computes from the grain's key or the <see cref="RequestContext"/>. If no silo has that tag,
-/// the call fails and names it. The silos must call <c>AddGossipPlacement</c>.
+/// the call fails and names it.
 /// </summary>
-/// <typeparam name="TRule">The rule, which can be the grain class itself. If some silos lack the class, put the rule next to the grain's interface.</typeparam>
+/// <typeparam name="TRule">The rule, which can be the grain class itself.</typeparam>
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class RequireTagFromAttribute<TRule> : Attribute, IGrainPropertiesProviderAttribute
     where TRule : IGrainTagRule

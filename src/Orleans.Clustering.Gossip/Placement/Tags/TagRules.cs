@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans.Metadata;
 
 namespace Orleans.Clustering.Gossip;
@@ -10,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 internal delegate string? TagRule(GrainId grain, IReadOnlyDictionary<string, object> requestContext);
 
 /// <summary>Finds the <see cref="IGrainTagRule"/> of a grain type, also if only other silos have its class. Thread-safe.</summary>
-internal sealed partial class TagRules(IServiceProvider services, ILogger<TagRules> logger)
+internal sealed class TagRules(IServiceProvider services)
 {
     /// <summary>The grain property with the name of the rule's type. Silos that do not know it ignore it.</summary>
     public const string Property = "gossip.tag-rule";
@@ -27,31 +26,35 @@ internal sealed partial class TagRules(IServiceProvider services, ILogger<TagRul
         var version = Manifests.Current.Version;
         if (!_byType.TryGetValue(type, out var found) || found.Version != version)
         {
-            found = new Found(version, FindName(type) is { } name ? Load(name, type) : null);
+            found = new Found(version, FindName(type) is { } name ? Load(name) : null);
             _byType[type] = found;
         }
 
         return found.Rule;
     }
 
-    [LoggerMessage(81, LogLevel.Warning, "This silo places grains of type {GrainType} without their tags, because it lacks the rule {Rule}. They move after "
-        + "their first call. Unless a rolling update is under way, put the rule into an assembly that all silos have.")]
-    private static partial void LogMissing(ILogger logger, GrainType grainType, string rule);
+    /// <summary>Whether silos have different attributes for tags on a class, as in a rolling update that changes them.</summary>
+    public bool IsChanging(GrainType type) => ListProperties(type).Select(DescribeTags).Distinct(StringComparer.Ordinal).Skip(1).Any();
 
-    private string? FindName(GrainType type)
+    private static string DescribeTags(GrainProperties grain) => string.Join('\n', grain.Properties
+        .Where(static property => property.Key == Property || property.Key.Contains(nameof(RequireTagStrategy), StringComparison.Ordinal))
+        .OrderBy(static property => property.Key, StringComparer.Ordinal));
+
+    private string? FindName(GrainType type) => ListProperties(type).FirstOrDefault()?.Properties.GetValueOrDefault(Property);
+
+    /// <summary>Lists what the silos with a class say about it, this silo first.</summary>
+    private IEnumerable<GrainProperties> ListProperties(GrainType type)
     {
         var key = GenericGrainType.TryParse(type, out var generic) ? generic.GetUnconstructedGrainType().GrainType : type;
         var manifests = Manifests.Current.AllGrainManifests.Prepend(Manifests.LocalGrainManifest);
-        var properties = manifests.Select(manifest => manifest.Grains.GetValueOrDefault(key)).FirstOrDefault(static found => found is not null);
-        return properties?.Properties.GetValueOrDefault(Property);
+        return manifests.Select(manifest => manifest.Grains.GetValueOrDefault(key)).OfType<GrainProperties>();
     }
 
-    private TagRule? Load(string name, GrainType type)
+    private static TagRule? Load(string name)
     {
         if (Type.GetType(name, throwOnError: false) is not { } rule || !rule.IsAssignableTo(typeof(IGrainTagRule)))
         {
-            LogMissing(logger, type, name);
-            return null;
+            return null; // the silo that is chosen has the rule, and sends the grain on
         }
 
         return typeof(Caller<>).MakeGenericType(rule).GetMethod(nameof(Caller<>.TagOf), BindingFlags.Public | BindingFlags.Static)!.CreateDelegate<TagRule>();

@@ -38,7 +38,7 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
             logger, "the clustering provider that UseGossipClustering() replaces", static () => "If its database no longer exists, remove that provider.");
         try
         {
-            foreach (var table in services.GetServices<IMembershipTable>().Where(static table => table is not GossipMembershipTable))
+            foreach (var table in services.GetServices<IMembershipTable>().Where(IsInDatabase))
             {
                 living.AddRange(await FindLivingAsync(table, self).WaitAsync(ReadTimeout, TimeProvider.System, cancellationToken).ConfigureAwait(false));
             }
@@ -47,8 +47,11 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         {
             if (living.Count == 0)
             {
-                LogReplaced($"could not be read ({e.Message}). If silos still run on it, they are a second cluster");
-                return;
+                throw new OrleansConfigurationException(
+                    $"UseGossipClustering() replaces a provider whose membership table could not be read: {e.Message.TrimEnd('.')}. If silos still run on "
+                    + "it, this silo would form a second cluster. Restore access to that table. If no silo uses it, remove that provider from code and "
+                    + "configuration.",
+                    e);
             }
         }
 
@@ -60,7 +63,7 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
                 + "AddGossip() instead of UseGossipClustering(). To replace it, stop all silos, remove it from code and configuration, and start them again.");
         }
 
-        LogReplaced("lists no running silo of this cluster");
+        LogReplaced();
     }
 
     /// <summary>Checks that Orleans' table has a row for each serving silo that gossip has found. Silos on the table of this package lack one.</summary>
@@ -82,21 +85,20 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         }
     }
 
+    /// <summary>The table of Orleans' development clustering is in a silo, and only running silos can read it.</summary>
+    private static bool IsInDatabase(IMembershipTable table) => table is not GossipMembershipTable && table.GetType().Assembly != typeof(Silo).Assembly;
+
     private async Task<IEnumerable<string>> FindLivingAsync(IMembershipTable table, SiloAddress self)
     {
-        if (table.GetType().Assembly == typeof(Silo).Assembly)
-        {
-            throw new NotSupportedException("only a running silo can read the table of development clustering");
-        }
-
-        await table.InitializeMembershipTable(tryInitTableVersion: false).ConfigureAwait(false);
+        // As at each start with that provider. Redis fails to read a table that has expired, or was never created.
+        await table.InitializeMembershipTable(tryInitTableVersion: true).ConfigureAwait(false);
         return (await table.ReadAll().ConfigureAwait(false)).Members.Select(static row => row.Item1)
             .Where(silo => IsLiving(silo, self))
             .Select(silo => $"{silo.SiloAddress.Endpoint} in {table.GetType().Name}");
     }
 
     [LoggerMessage(EventId = 41, Level = LogLevel.Warning,
-        Message = "UseGossipClustering() replaces another clustering provider, whose table {Finding}. "
+        Message = "UseGossipClustering() replaces another clustering provider. "
             + "Remove that provider, or keep it and call AddGossip() instead of UseGossipClustering().")]
-    private partial void LogReplaced(string finding);
+    private partial void LogReplaced();
 }

@@ -14,11 +14,14 @@ internal abstract partial class SiloTask : ILifecycleParticipant<ISiloLifecycle>
     private Task _task = Task.CompletedTask;
     private volatile bool _isDisposed;
 
-    protected SiloTask(ILogger logger)
+    protected SiloTask(GossipNode node, ILogger logger)
     {
+        Node = node;
         _logger = new SafeLogger(logger);
         Stopping = _stop.Token;
     }
+
+    protected GossipNode Node { get; }
 
     /// <summary>Fires when the silo stops.</summary>
     protected CancellationToken Stopping { get; }
@@ -54,13 +57,13 @@ internal abstract partial class SiloTask : ILifecycleParticipant<ISiloLifecycle>
         {
             await RunAsync().ConfigureAwait(false);
         }
-        catch (Exception e) when (!IsShutdown(e))
+        catch (Exception e) when (!IsShutdown)
         {
+            Node.Context.OnLoopEnded(e);
             LogEnded(GetType().Name, e);
         }
     }
 
     /// <summary>The node can stop before the silo, and logs its own reason.</summary>
-    private bool IsShutdown(Exception error) =>
-        Stopping.IsCancellationRequested || _isDisposed || error is OperationCanceledException or GossipStateException or GossipStoppedException;
+    private bool IsShutdown => Stopping.IsCancellationRequested || _isDisposed || Node.State != GossipNodeState.Running;
 }

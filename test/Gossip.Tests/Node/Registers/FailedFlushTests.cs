@@ -1,4 +1,7 @@
+using Gossip.Agreement;
 using Gossip.Hosting;
+using Gossip.Node;
+using Gossip.Tables;
 using Gossip.Tests.Agreement.Storage;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Security;
@@ -36,6 +39,29 @@ public sealed class FailedFlushTests
         {
             directory.Delete(recursive: true);
         }
+    }
+
+    [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
+    public async Task File_system_that_cannot_flush_is_refused_beyond_loopback(bool isBeyondLoopback, bool acceptsLoss, bool isRefused)
+    {
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAsync();
+        var path = cluster.DirectoryOf(0);
+        var settings = NodeSetup.CreateRegisterSettings(node.Options, new() { AcceptLoss = acceptsLoss }, directory: null, metrics: null!) with
+        {
+            IsBeyondLoopback = isBeyondLoopback,
+        };
+        Task<IAcceptorStorage>? opening = null;
+
+        Assert.Null(FailingFsync.OnThread(FailingFsync.InvalidArgument, () =>
+            opening = settings.OpenStorageAsync(node.Context, NodeTable.Role, path, Guid.NewGuid(), Guid.NewGuid(), TableFormat.Instance, Token)));
+        var error = await Record.ExceptionAsync(async () => await (await opening!).DisposeAsync());
+
+        Assert.Equal(isRefused, error is GossipOptionsException && error.Message.Contains("cannot flush", StringComparison.Ordinal));
+        Assert.Equal(isRefused, error is not null);
     }
 
     /// <summary>A fourth node takes the seat, so the table's status shows no missing voter.</summary>

@@ -26,7 +26,7 @@ public sealed class SplitGuardTests
         await cluster.StopAsync(old);
         var replaced = await cluster.AddSiloAsync(Replace);
         Assert.IsType<GossipMembershipTable>(replaced.Get<IMembershipTable>());
-        Assert.Contains(cluster.Warnings.Lines, static line => line.Contains("lists no running silo", StringComparison.Ordinal));
+        Assert.Contains(cluster.Warnings.Lines, static line => line.Contains("replaces another clustering provider", StringComparison.Ordinal));
 
         var seed = $"{replaced.Get<GossipNode>().View.Local.Address}";
         var back = await Assert.ThrowsAsync<OrleansConfigurationException>(() => cluster.AddSiloAsync(silo => silo.AddGossip(options =>
@@ -37,18 +37,25 @@ public sealed class SplitGuardTests
         Assert.Contains("a different membership table", back.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Unreadable_provider_is_replaced_with_a_warning(bool isDevelopment)
+    [Fact]
+    public async Task Unreadable_provider_prevents_the_start()
     {
         await using var cluster = new DatabaseCluster(Database.Redis);
 
-        await cluster.AddSiloAsync(silo => Replace(isDevelopment
-            ? silo.UseDevelopmentClustering(new System.Net.IPEndPoint(cluster.Address, 1))
-            : silo.UseRedisClustering($"{cluster.Address}:1,connectTimeout=100,connectRetry=0")));
+        var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(
+            () => cluster.AddSiloAsync(silo => Replace(silo.UseRedisClustering($"{cluster.Address}:1,connectTimeout=100,connectRetry=0"))));
 
-        Assert.Contains(cluster.Warnings.Lines, static line => line.Contains("whose table could not be read", StringComparison.Ordinal));
+        Assert.Contains("could not be read", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Development_clustering_and_a_table_that_was_never_created_are_replaced()
+    {
+        await using var cluster = new DatabaseCluster(Database.Redis);
+
+        var silo = await cluster.AddSiloAsync(silo => Replace(silo.UseDevelopmentClustering(new System.Net.IPEndPoint(cluster.Address, 1))));
+
+        Assert.IsType<GossipMembershipTable>(silo.Get<IMembershipTable>());
     }
 
     private static void Replace(ISiloBuilder silo) => silo.UseGossipClustering(static options => options.BindAddress = "127.0.0.1:0");

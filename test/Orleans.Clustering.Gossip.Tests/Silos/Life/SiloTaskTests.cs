@@ -1,4 +1,8 @@
+using Gossip;
+using Gossip.Hosting;
+using Gossip.Tests.Node;
 using Gossip.Tests.Security;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
@@ -9,15 +13,22 @@ public sealed class SiloTaskTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Task_that_ends_with_an_error_is_logged()
+    [Theory]
+    [InlineData(typeof(InvalidOperationException))]
+    [InlineData(typeof(OperationCanceledException))] // such as a timeout
+    public async Task Task_that_ends_with_an_error_is_logged_and_fails_the_liveness_check(Type error)
     {
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAsync();
         using var log = new LogLines();
-        using var task = new Work(log, static _ => throw new InvalidOperationException());
+        using var task = new Work(node, log, _ => throw (Exception)Activator.CreateInstance(error)!);
 
         await task.OnStart(Token);
 
         Assert.Contains(nameof(Work), await log.FirstAsync("has ended with an error"), StringComparison.Ordinal);
+        var check = new GossipLivenessCheck(node);
+        var health = await check.CheckHealthAsync(new() { Registration = new("live", check, failureStatus: null, tags: null) }, Token);
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
     }
 
     [Fact]
@@ -25,7 +36,8 @@ public sealed class SiloTaskTests
     {
         using var log = new LogLines(static _ => throw new InvalidOperationException());
         var hasContinued = false;
-        using var task = new Work(log, logger =>
+        await using var node = GossipNode.Create(new());
+        using var task = new Work(node, log, logger =>
         {
             logger.Log(LogLevel.Warning, default, "a finding", exception: null, static (text, _) => text);
             hasContinued = true;
@@ -37,7 +49,7 @@ public sealed class SiloTaskTests
         Assert.True(hasContinued);
     }
 
-    private sealed class Work(ILogger logger, Action<ILogger> run) : SiloTask(logger)
+    private sealed class Work(GossipNode node, ILogger logger, Action<ILogger> run) : SiloTask(node, logger)
     {
         protected override Task RunAsync()
         {
