@@ -10,6 +10,9 @@ internal enum Presence
 
     /// <summary>It answers no probes, and still has time to recover.</summary>
     Suspected,
+
+    /// <summary>Its port is closed, but gossip still gives it time to show that it runs.</summary>
+    Refusing,
     Running,
 
     /// <summary>Its port is closed, or the platform has deleted it.</summary>
@@ -33,6 +36,9 @@ internal sealed class Peer(NodeInstance node)
     /// <summary>The peer votes for no table without this node before this time, on this node's clock.</summary>
     private TimeSpan _grantEnd;
 
+    /// <summary>Since when the peer has seemed ended. Gossip can confirm that much later than a lease lasts.</summary>
+    private TimeSpan? _goneSince;
+
     private int _heartbeatsSinceEnd;
 
     public NodeInstance Node => node;
@@ -55,7 +61,7 @@ internal sealed class Peer(NodeInstance node)
     public TimeSpan PausedUntil { get; set; }
 
     /// <summary>Whether the peer ended while it granted this node a lease. It then has not gone on without this node.</summary>
-    public bool HasEndedInContact { get; private set; }
+    public bool HasEndedInContact => HasEnded && _goneSince < _grantEnd;
 
     /// <summary>Whether the peer has ended so lately that members which this node cannot reach may still have leases from it.</summary>
     public bool MayHaveLeftLeases => HasEndedInContact && _heartbeatsSinceEnd <= CacheTiming.SilentHeartbeats;
@@ -72,7 +78,7 @@ internal sealed class Peer(NodeInstance node)
     /// <summary>Whether the peer has acknowledged no status since this node's pause, and so may have removed this node.</summary>
     public bool MayHaveGoneOn => PausedUntil > Status.Echo;
 
-    public bool IsPresent => Presence is Presence.Suspected or Presence.Running;
+    public bool IsPresent => Presence is not Presence.Absent && !HasEnded;
 
     public bool HasEnded => Presence >= Presence.Crashed;
 
@@ -92,22 +98,14 @@ internal sealed class Peer(NodeInstance node)
 
     public void OnPresence(TimeSpan now, Presence presence)
     {
-        var isPresent = presence is Presence.Suspected or Presence.Running;
+        var isPresent = presence is Presence.Suspected or Presence.Refusing or Presence.Running;
         if (!isPresent && presence <= Presence && HasEnded)
         {
             return; // an end still counts when gossip has forgotten the node
         }
 
-        if (presence < Presence.Crashed)
-        {
-            HasEndedInContact = false;
-        }
-        else if (!HasEndedInContact)
-        {
-            HasEndedInContact = now < _grantEnd;
-        }
-
         Presence = presence;
+        _goneSince = HasEnded || presence == Presence.Refusing ? _goneSince ?? now : null;
     }
 
     public void OnStatus(TimeSpan now, NodeStatus status, PartitionTable? own)
@@ -130,6 +128,11 @@ internal sealed class Peer(NodeInstance node)
         if (status.Grants)
         {
             _grantEnd = status.Echo + CacheTiming.Lease;
+        }
+
+        if (status.Echo > _goneSince)
+        {
+            _goneSince = null;
         }
 
         Status = status;

@@ -232,6 +232,13 @@ internal sealed class GossipEngine
         TryProbe(now, endpoint);
     }
 
+    /// <summary>Handles a dial for a message that the remote machine has refused.</summary>
+    public void OnDataRefused(in Moment now, in NodeEndpoint endpoint, Func<NodeInstance, bool> isConnected)
+    {
+        _context.Now = now;
+        Verdicts.OnRefused(endpoint, isConnected);
+    }
+
     /// <summary>Handles an answer on a member's lifeline. Checks the datagram path, which <see cref="Verdicts.OnLifelineClosed"/> relies on.</summary>
     public void OnLifelineAnswered(in Moment now, NodeInstance instance)
     {

@@ -112,7 +112,11 @@ internal sealed class PacketSwitch(
             service.OnUndeliverable(to, packet);
         }
 
-        if (kind is not (PacketKind.Data or PacketKind.Stream)) // the failure detector ignores undeliverable user data
+        if (kind is PacketKind.Data or PacketKind.Stream)
+        {
+            pump.OnDataUndeliverable(to, error);
+        }
+        else
         {
             pump.OnFrameUndeliverable(to, packet, error);
         }

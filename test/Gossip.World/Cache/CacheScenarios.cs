@@ -28,6 +28,8 @@ internal static class CacheScenarios
         ["four-to-two-in-a-pause"] = On(4, patience: null, PauseWhileOthersLeaveAsync),
         ["two-of-three-crash"] = On(3, Slow, static farm => Task.WhenAll(new[] { farm[0], farm[1] }.Select(unhealthy => farm.CrashAsync(unhealthy, 5)))),
         ["older-of-two-crashes"] = On(2, Slow, static farm => farm.CrashAsync(farm[0], 5)),
+        ["older-of-two-crashes-in-wan"] = CacheSplits.CrashOlderInWanAsync,
+        ["older-of-two-ends-with-its-container"] = On(2, Slow, CacheSplits.KillOlderContainerAsync),
         ["older-of-two-pauses"] = On(2, patience: null, static farm => DemandSameMembersAsync(farm.Running, farm.PauseAsync(farm[0], 70))),
         ["stale-older-of-two-pauses"] = On(2, 5.5, static farm => farm.PauseAsync(farm[0], 10), allowsStaleValues: true),
         ["younger-of-two-pauses"] = On(2, Slow, static farm => farm.PauseAsync(farm[1], 10)),

@@ -48,6 +48,23 @@ internal static class CacheSplits
         await farm.AddAsync();
     }
 
+    /// <summary>Gossip declares the death long after the last lease has ended. The survivor must still keep its entries.</summary>
+    public static async Task CrashOlderInWanAsync(NodeWorld world)
+    {
+        var farm = new Farm(world) { Profile = GossipProfile.Wan };
+        await farm.StartAsync(2);
+        await farm.CrashAsync(farm[0], 15);
+        await farm.SettleAsync();
+    }
+
+    /// <summary>The port refuses connections for a moment, and then the address is gone.</summary>
+    public static async Task KillOlderContainerAsync(Farm farm)
+    {
+        var older = farm[0];
+        await farm.CrashAsync(older, 0.3);
+        await farm.CutOffAsync(older, 10);
+    }
+
     /// <summary>The older node goes on alone, and crashes just as the split heals. Its removals are lost with it.</summary>
     public static async Task CrashAfterShortSplitAsync(Farm farm)
     {

@@ -26,6 +26,8 @@ internal sealed class Farm
 
     public int Copies { get; init; } = 2;
 
+    public GossipProfile Profile { get; init; }
+
     /// <summary>Changes the services of each new instance.</summary>
     public Action<IServiceCollection>? Bug { get; init; }
 
@@ -194,6 +196,7 @@ internal sealed class Farm
 
     private void Configure(GossipOptions options)
     {
+        options.Profile = Profile;
         options.EncryptionKeys.Add(_key);
         options.SeedProviders.Add(SeedProvider.From(_ =>
             new([.. World.Processes.Where(static process => !process.Ended.IsCompleted).Select(process => $"{World.Network.AddressOf(process.Machine)}")])));

@@ -43,6 +43,7 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
     private readonly List<PumpCall> _calls = [];
     private GossipEngine _engine;
     private long _datagramsDropped;
+    private Exception? _lastDataRefusal;
 
     public Pump(ITransport transport, EngineOptions engineOptions, TimeProvider time)
         : base(Scheduler.For(time))
@@ -174,6 +175,18 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
         Post(new PumpItem(kind) { Endpoint = to, Error = error });
     }
 
+    /// <summary>
+    /// Undeliverable data starts no probe, but a refusal is evidence for the verdict. A killed container refuses only until its address is removed, which
+    /// is sooner than a probe dials. All frames of one dial have the same error.
+    /// </summary>
+    public void OnDataUndeliverable(in NodeEndpoint to, Exception error)
+    {
+        if (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } && Interlocked.Exchange(ref _lastDataRefusal, error) != error)
+        {
+            Post(new PumpItem(PumpItemKind.DataRefused) { Endpoint = to });
+        }
+    }
+
     public void OnDatagramSendFailed(in NodeEndpoint to, Exception error) => Post(new PumpItem(PumpItemKind.SendFailed) { Endpoint = to });
 
     public void OnDatagramsUsed(NodeEndpoint to) => Post(new PumpItem(PumpItemKind.DatagramsUsed) { Endpoint = to });
@@ -232,6 +245,9 @@ internal sealed class Pump : WorkLoop, ITransportSink, IAsyncDisposable
             case PumpItemKind.Undeliverable or PumpItemKind.Refused:
                 Undeliverable?.Invoke(item.Endpoint, item.Error); // first, because the engine would fail the joins without giving the reason
                 _engine.OnUndeliverable(now, item.Endpoint, refused: item.Kind == PumpItemKind.Refused, Links.IsConnected);
+                break;
+            case PumpItemKind.DataRefused:
+                _engine.OnDataRefused(now, item.Endpoint, Links.IsConnected);
                 break;
             case PumpItemKind.Disconnected:
                 if (item.Error?.GetBaseException() is SocketException) // excludes a connection that this node closed at the member's death

@@ -13,6 +13,9 @@ internal enum PumpItemKind
 
     /// <summary>Like <see cref="Undeliverable"/>, but the peer's host reported that no process listens on the port.</summary>
     Refused,
+
+    /// <summary>Like <see cref="Refused"/>, for a dial that only messages or streams waited for.</summary>
+    DataRefused,
     Disconnected,
 
     /// <summary>A connection was closed without an error.</summary>

@@ -97,7 +97,7 @@ internal sealed class Verdicts(EngineContext context)
             return;
         }
 
-        if (Of(member.State, refuses, isUnlisted) != Of(member.State, member.Refuses, member.IsUnlisted))
+        if (refuses != member.Refuses || Of(member.State, refuses, isUnlisted) != Of(member.State, member.Refuses, member.IsUnlisted))
         {
             member.Snapshot = null;
             context.Outbox.ViewChanged = true;
