@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip;
 using Gossip.Tests.Transport;
+using Orleans.Configuration;
 using Shop;
 using Xunit;
 
@@ -82,6 +83,44 @@ public sealed class CallFilterTests
         var refusal = await Assert.ThrowsAsync<RemoteHandlerException>(() => node.Messages.RequestAsync<bool, bool>(Target.Silos(), true, null, Token));
 
         Assert.Equal("No user.", refusal.RemoteMessage);
+    }
+
+    [Fact]
+    public async Task Silo_that_limits_its_grain_classes_still_asks_its_filter()
+    {
+        await using var cluster = new DatabaseCluster(Database.Redis);
+        var silo = await cluster.AddSiloAsync(static silo => silo.AddGossip()
+            .Configure<GrainTypeOptions>(static options => options.Classes.RemoveWhere(static type => type.Assembly == typeof(IMessageGateGrain).Assembly))
+            .AddIncomingGrainCallFilter(static call => FilterAsync(call, call.Grain is IMessageGateGrain)));
+        var messages = silo.Get<GossipNode>().Messages;
+        messages.HandleRequest<bool, int>(static (_, _, _) => new(RequestContext.Keys.Count()));
+
+        await Assert.ThrowsAsync<RemoteHandlerException>(() => messages.RequestAsync<bool, int>(Target.Silos(), true, null, Token));
+        RequestContext.Set("user", "ana");
+        Assert.Equal(1, await messages.RequestAsync<bool, int>(Target.Silos(), true, null, Token));
+    }
+
+    [Fact]
+    public async Task Filter_that_sends_a_message_for_each_message_is_stopped_with_the_cause()
+    {
+        GossipNode? node = null;
+        ConcurrentQueue<SendResult> audits = [];
+        await using var cluster = new DatabaseCluster(Database.Redis);
+        var silo = await cluster.AddSiloAsync(silo => silo.AddGossip().AddIncomingGrainCallFilter(async call =>
+        {
+            await call.Invoke();
+            if (call.Grain is IMessageGateGrain)
+            {
+                audits.Enqueue(await node!.Messages.SendAsync(Target.Silos(), "audit", null, Token));
+            }
+        }));
+        node = silo.Get<GossipNode>();
+        node.Messages.Handle<string>(static (_, _, _) => default);
+
+        Assert.True((await node.Messages.SendAsync(Target.Silos(), "tea", null, Token)).Succeeded);
+
+        Assert.Equal([false, true], audits.Select(static audit => audit.Succeeded));
+        Assert.Contains("would never end", Assert.ThrowsAny<GossipException>(() => audits.First().EnsureHandled()).Message, StringComparison.Ordinal);
     }
 
     [Fact]

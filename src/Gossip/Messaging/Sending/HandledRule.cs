@@ -60,7 +60,7 @@ internal static class HandledRule
     {
         SendOutcome.Sent => "Best-effort messages are not acknowledged. Use Delivery.Reliable.",
         SendOutcome.NoHandler => "Add the missing handler.",
-        SendOutcome.Failed => "Fix the cause of the handler's exception.",
+        SendOutcome.Failed => "Fix the cause of the handler's exception, or that of a filter before it.",
         _ => "Send the message again, if it is safe to handle twice.",
     };
 }
