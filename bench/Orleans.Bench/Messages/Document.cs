@@ -1,14 +1,11 @@
-using Gossip;
-
 namespace Orleans.Bench.Messages;
 
 /// <summary>A record in a <see cref="Document"/>.</summary>
 [GenerateSerializer]
 public record Item(string Name, decimal Price, int Stock, Guid Id);
 
-/// <summary>A large message, marked as the manual teaches. Its handlers do nothing.</summary>
+/// <summary>A large message. Its handlers do nothing.</summary>
 [GenerateSerializer]
-[OrleansFormOnly]
 public record Document(string? Text = null, byte[]? Bytes = null, Item[]? Items = null);
 
 /// <summary>The documents that the rows of <see cref="Shape.Sizes"/> send.</summary>

@@ -6,9 +6,11 @@ namespace Gossip.Codecs;
 internal static class UserCode
 {
     /// <summary>Whether a type is of .NET, of Orleans or of this library. Many applications begin their names with "Orleans" too.</summary>
-    public static bool IsLibrary(Type type)
+    public static bool IsLibrary(Type type) => IsLibrary(type.Assembly);
+
+    /// <inheritdoc cref="IsLibrary(Type)"/>
+    public static bool IsLibrary(Assembly assembly)
     {
-        var assembly = type.Assembly;
         var name = assembly.FullName.AsSpan();
         if (assembly == typeof(UserCode).Assembly || name.StartsWith("System."))
         {

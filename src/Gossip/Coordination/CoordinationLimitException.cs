@@ -17,11 +17,20 @@ public sealed class CoordinationLimitException : GossipException
         Limit = limit;
     }
 
-    /// <summary>The requested size, in the unit that the message names.</summary>
+    private CoordinationLimitException(string message)
+        : base(message)
+    {
+    }
+
+    /// <summary>The requested size, in the unit that the message names. It is one above the limit for a value whose serialization was stopped.</summary>
     public long Size { get => Get(0L); private init => Set(value); }
 
     /// <summary>The limit, in the same unit.</summary>
     public long Limit { get => Get(0L); private init => Set(value); }
+
+    /// <summary>For a value whose whole size is unknown, because its serialization was stopped.</summary>
+    internal static CoordinationLimitException Beyond(string subject, long limit, string remedy) =>
+        new($"{subject} has more than {limit} bytes, which is the limit. {remedy}") { Size = limit + 1, Limit = limit };
 
     /// <summary>Whether a text that is not empty can be the name of a lock or the key of an entry.</summary>
     internal static bool IsValidName(string name) =>

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using Gossip.Codecs;
 using Gossip.Messaging;
 using Gossip.Runtime;
 
@@ -76,15 +77,9 @@ public sealed partial class GossipMessaging : IGossipMessaging
     /// <inheritdoc/>
     public bool TryPost<T>(NodeId to, T message)
     {
-        var (type, payload) = _types.EncodePooled(message, out var buffer);
-        try
-        {
-            return _calls.TryPostDirect(to, type, payload) ?? _calls.PostViaSend(to, type, payload.Copy());
-        }
-        finally
-        {
-            MessagePayload.Return(buffer);
-        }
+        using var buffer = PayloadBuffer.Rent(_types.MessageLimit.Bytes);
+        var (type, payload) = _types.Borrow(message, buffer);
+        return _calls.TryPostDirect(to, type, payload) ?? _calls.PostViaSend(to, type, payload.Copy());
     }
 
     /// <summary>Sends a payload with a type number to one node, and returns at once. Prefer <see cref="TryPost{T}"/>, which needs no type number.</summary>
@@ -121,7 +116,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         ArgumentNullException.ThrowIfNull(target);
         var replies = new ReplyFormat<TReply>(_types);
         var (type, payload) = _types.Encode(request);
-        return _calls.GatherAsync<TReply>(target, type, payload, reply => replies.Decode(reply), options, cancellationToken);
+        return _calls.GatherAsync<TReply>(target, type, payload, reply => replies.Decode(reply), replies.Announce(payload, options), cancellationToken);
     }
 
     /// <summary>
@@ -156,6 +151,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     {
         var replies = new ReplyFormat<TReply>(_types);
         var (type, payload) = _types.Encode(request);
+        options = replies.Announce(payload, options);
         return replies.Decode(await _calls.RequestAnyAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 }

@@ -96,12 +96,13 @@ internal static class MessageLimits
     /// </summary>
     public static void CheckPayload(in MessagePayload payload, SizeLimit? limit = null)
     {
-        if (payload.Size > (limit?.Bytes ?? MaxPayloadSize))
+        var size = BundleFormat.SizeOf(payload);
+        if (size > (limit?.Bytes ?? MaxPayloadSize))
         {
             throw new MessageTooLargeException(limit is null
-                ? $"The payload has {payload.Size} bytes. At most {MaxPayloadSize} are allowed for best-effort messages and publications. "
+                ? $"The payload has {size} bytes. At most {MaxPayloadSize} are allowed for best-effort messages and publications. "
                     + "Send it reliably to members or as a request, or use a stream."
-                : $"The payload has {payload.Size} bytes, but {limit}. Raise that option on all nodes, or use a stream.");
+                : $"The payload has {size} bytes, but {limit}. Raise that option on all nodes, or use a stream.");
         }
     }
 

@@ -21,9 +21,6 @@ internal sealed class SiloRoster(INodeContext node)
     /// <summary>Occurs when <see cref="Routing"/> has changed although gossip's view has not.</summary>
     public event EventHandler? Changed;
 
-    /// <summary>Whether an active silo that gossip has never found is no target.</summary>
-    public bool IgnoresSilosWithoutNodes { get; init; }
-
     /// <summary>See <see cref="RoutingSnapshot.MembersStandForSilos"/>. Set before the node starts.</summary>
     public bool MembersStandForSilos { get; set; }
 
@@ -134,14 +131,13 @@ internal sealed class SiloRoster(INodeContext node)
             }
         }
 
-        var unfound = IgnoresSilosWithoutNodes ? [] : neverFound;
-        if (silos.Count == 0 && unfound.IsEmpty)
+        if (silos.Count == 0 && neverFound.IsEmpty)
         {
             return byGossip;
         }
 
         var kept = members.Select(member => KeepWhileListed(member, silos.GetValueOrDefault(member.Id)));
-        return new RoutingSnapshot(new ClusterView(byGossip.View.Version, byGossip.View.Local, [.. kept]), byGossip, silos, unfound);
+        return new RoutingSnapshot(new ClusterView(byGossip.View.Version, byGossip.View.Local, [.. kept]), byGossip, silos, neverFound);
     }
 
     /// <summary>A node without Orleans never gets a copy, so it must go by gossip.</summary>

@@ -62,11 +62,6 @@ internal sealed partial class TableFinder(
             return false;
         }
 
-        if (options.Value.UseVersion04Rules)
-        {
-            return true;
-        }
-
         var wasOtherUsed = LastUse(otherRows) > FirstUseOfDirectory();
         await silo.StartAsync(silo.Stopping).ConfigureAwait(false);
         var ourRows = await ReadOursAsync(wasOtherUsed).ConfigureAwait(false);

@@ -1,16 +1,23 @@
 using System.Collections;
 using System.Globalization;
 using System.Reflection;
+using System.Text.RegularExpressions;
 
 namespace Gossip.SiloProgram.Values;
 
 /// <summary>Shows all that a program can see of a value: its types, private fields, comparers and kinds of times. It uses neither serializer.</summary>
-internal static class ValueText
+internal static partial class ValueText
 {
     public static string Of(object? value) => value is null ? "null" : $"{value.GetType().Name}({ContentOf(value)})";
 
+    /// <summary>Shows each array as a list. The store returns a list for a member that is declared as an interface, as JSON does.</summary>
+    public static string AsStored(string text) => ArrayName().Replace(text, "List`1(");
+
     public static string NameOf(Type type) =>
         type.IsGenericType ? $"{type.Name[..^2]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>" : type.Name;
+
+    [GeneratedRegex(@"[\w`]+(\[\])+\(", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    private static partial Regex ArrayName();
 
     private static string ContentOf(object value) => value switch
     {

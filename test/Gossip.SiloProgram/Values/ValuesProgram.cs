@@ -47,6 +47,10 @@ internal static class ValuesProgram
         .ConfigureEndpoints(IPAddress.Loopback, settings.Ports[0], settings.Ports[1])
         .UseGossipClustering(options =>
         {
+#if !OLDER
+            options.MessageTypes.DeclareConverterHarmless<Sku>();
+            options.MessageTypes.DeclareConverterHarmless<CustomerId>();
+#endif
             options.BindAddress = $"127.0.0.1:{settings.Ports[2]}";
             options.Table = new TableOptions { Founding = TableFounding.Single, DataDirectory = settings.DataDirectory, OperationTimeout = Patience };
         })
@@ -83,6 +87,7 @@ internal static class ValuesProgram
 
         var drawn = new ValueDraw(seed).Draw();
         var type = $"{ValueText.NameOf(drawn.Value.GetType())} as {drawn.Read.Name}";
-        Console.WriteLine(JsonSerializer.Serialize(new ValueReading(shelf.GetPrimaryKeyString(), seed, type, ValueText.Of(drawn.Value), returned)));
+        var reading = new ValueReading(shelf.GetPrimaryKeyString(), seed, type, drawn.Read != drawn.Written, ValueText.Of(drawn.Value), returned);
+        Console.WriteLine(JsonSerializer.Serialize(reading));
     }
 }

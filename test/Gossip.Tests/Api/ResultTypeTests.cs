@@ -21,7 +21,7 @@ public sealed partial class ResultTypeTests
         typeof(GossipChannels), typeof(GossipStream), typeof(TopicInbox), typeof(NodeGroup<>), typeof(TableRecovery), typeof(MessageTypeRegistry),
         typeof(GossipWebEndpoint), typeof(GossipWebRequest), typeof(GossipWebAnswer), typeof(OutboundResult), typeof(MessagePackCodec), typeof(JsonCodec),
         typeof(BrotliCompressor), typeof(GossipAddress), typeof(TagExpression), typeof(TopicPattern), typeof(MetadataFilter), typeof(MessageOrdering),
-        typeof(NodeConfigured), typeof(GossipApplicationPart), typeof(GossipSection), typeof(MessageHostLink), typeof(OrleansFormOnlyAttribute),
+        typeof(NodeConfigured), typeof(GossipApplicationPart), typeof(GossipSection), typeof(MessageHostLink),
     ];
 
     public static TheoryData<Type> Results => [.. Concrete.Where(static type => !type.IsAssignableTo(typeof(Exception)))];

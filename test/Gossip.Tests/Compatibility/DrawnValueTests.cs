@@ -50,20 +50,34 @@ public sealed class DrawnValueTests : IDisposable
         List<string> faults = [];
         foreach (var (reader, readings) in new[] { ("the last release", byRelease), ("today", byToday) })
         {
-            foreach (var shelf in new[] { Of05, OfRelease, OfToday })
+            foreach (var shelf in new[] { Of05, OfRelease })
             {
                 faults.AddRange(Compare(reader, readings[shelf], drawn));
             }
 
             // What 0.6 has left out of a value is lost, so the control is its own reading.
-            foreach (var shelf in new[] { Of06, Of06Again })
-            {
-                faults.AddRange(Compare(reader, readings[shelf], Returned(by06[Of06]), mayMendFailure: true));
-            }
+            faults.AddRange(Compare(reader, readings[Of06], Returned(by06[Of06]), mayMendFailure: true));
         }
+
+        faults.AddRange(Compare("today", AsStored(byToday[OfToday]), drawn.Select(ValueText.AsStored)));
+        faults.AddRange(Compare("today", AsStored(byToday[Of06Again]), Returned(AsStored(by06[Of06])), mayMendFailure: true));
+        faults.AddRange(CompareRollback(byRelease[OfToday]));
 
         Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED chooses the seeds.\n{string.Join('\n', faults.Take(30))}");
     }
+
+    /// <summary>The last release must read today's values as their own types. It reads each time as one in UTC, which is the zone of the programs.</summary>
+    private static IEnumerable<string> CompareRollback(IEnumerable<ValueReading> readings)
+    {
+        var comparable = AsStored(readings).Select(static each => each with { Returned = each.IsReadAsBase ? "" : WithoutKinds(each.Returned) });
+        var drawn = readings.Select(static each => each.IsReadAsBase ? "" : WithoutKinds(ValueText.AsStored(each.Drawn)));
+        return Compare("the last release", comparable, drawn);
+
+        static string WithoutKinds(string text) => text.Replace("Z)", ")", StringComparison.Ordinal).Replace("+00:00)", ")", StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<ValueReading> AsStored(IEnumerable<ValueReading> readings) =>
+        readings.Select(static each => each with { Returned = ValueText.AsStored(each.Returned) });
 
     private static IEnumerable<string> Returned(IEnumerable<ValueReading> readings) => readings.Select(static each => each.Returned);
 
@@ -89,7 +103,7 @@ public sealed class DrawnValueTests : IDisposable
     private async Task<ILookup<string, ValueReading>> RunAsync(string program, ValueOrder[] orders)
     {
         var arguments = JsonSerializer.Serialize(new ValuesProtocol(_directory.FullName, _ports, FirstSeed, Seeds, orders));
-        var start = new ProcessStartInfo("dotnet", [program, ValuesProtocol.Application, arguments]);
+        var start = new ProcessStartInfo("dotnet", [program, ValuesProtocol.Application, arguments]) { Environment = { ["TZ"] = "UTC" } };
         var (exitCode, output, errors) = await TestProcess.RunAsync(start, patience: TimeSpan.FromMinutes(10));
         Assert.True(exitCode == 0, $"{program}: {errors}");
         return output.Split('\n', StringSplitOptions.RemoveEmptyEntries)

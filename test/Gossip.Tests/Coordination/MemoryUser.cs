@@ -11,7 +11,7 @@ internal sealed class MemoryUser : StubContext
         Node = cluster.AddNode();
         Tag();
         Locks = new GossipLocks(this, GetCoordinationAsync);
-        Store = new GossipStore(this, new(this), GetCoordinationAsync, Types);
+        Store = new GossipStore(this, GetCoordinationAsync, Types);
     }
 
     public MemoryNode Node { get; }

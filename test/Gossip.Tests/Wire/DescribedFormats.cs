@@ -90,7 +90,7 @@ internal static class DescribedFormats
                 ? Text(v.Address.Sequence, v.Count, answer.Outcome, answer.Error, answer.ErrorType)
                 : null),
         ["Bundle"] = (
-            BundleFormat.Encode(new(new(PayloadKind.Json, "{}"u8.ToArray()), new byte[5], new byte[4]) { FirstObject = 1, MayNeedOrleans = true }).ToArray(),
+            BundleFormat.Encode(new(new(PayloadKind.Json, "{}"u8.ToArray()), new byte[5], new byte[4]) { MayNeedOrleans = true }).ToArray(),
             b => BundleFormat.TryDecode(b, out var v) ? BundleFormat.Encode(v).ToArray() : null),
         ["KeyRequest"] = (
             new KeyRequest(KeyAction.Install, new RingKey(new byte[16]).Fingerprint, new(new byte[16])).Encode(),

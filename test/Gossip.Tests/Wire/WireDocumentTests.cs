@@ -162,11 +162,10 @@ public class WireDocumentTests
             ("Bundle",
                 BundleFormat.Encode(new(new(PayloadKind.MessagePack, new byte[1]), new byte[1], new byte[4])
                 {
-                    FirstObject = 0,
                     MayNeedOrleans = true,
                     BypassesConverter = true,
                 }).ToArray()),
-            ("Bundle", SharedTexts.Write([1], [])),
+            ("Bundle", Convert.FromHexString("2801" + "B20103C40101")), // the fields that only earlier versions write
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
             ("LifelineMessage", WireEncoding.Encode(new LifelineMessage(GoldenPackets.A, true, 1, true, true, true), LifelineMessage.Write)),
             ("MemberHealth", WireEncoding.Encode(new MemberHealth("a"), MemberHealth.Write)),

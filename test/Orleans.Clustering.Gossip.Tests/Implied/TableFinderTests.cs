@@ -123,14 +123,6 @@ public sealed class TableFinderTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task New_cluster_with_the_rules_of_04_keeps_the_table_itself()
-    {
-        var silo = await AddAsync(0, static builder => Tags(builder).Configure<GossipClusteringOptions>(static options => options.UseVersion04Rules = true));
-
-        Assert.True(silo.Get<TableInUse>().IsOurs);
-    }
-
-    [Fact]
     public async Task Call_before_the_provider_leaves_the_store_on()
     {
         var silo = await AddAsync(0, builder =>

@@ -6,6 +6,7 @@ using System.Net;
 using System.Reflection;
 using System.Threading.Channels;
 using Gossip;
+using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -39,8 +40,8 @@ public sealed class GrainCallOracleTests
         await BothAsync(new ConcurrentDictionary<int, string> { [1] = "tea" });
         await BothAsync(new Dictionary<string, object> { ["count"] = 7, ["id"] = Guid.Empty, ["shape"] = shared });
         await BothAsync(new Stack<int>([1, 2]));
-        await BothAsync(ImmutableArray.Create(shared, shared));
-        await BothAsync<IReadOnlyList<int>>(Enumerable.Range(1, 2).ToArray());
+        await BothAsync(ImmutableArray.Create(shared, shared), isStored: false); // the store returns two objects
+        await BothAsync<IReadOnlyList<int>>(Enumerable.Range(1, 2).ToArray(), isStored: false); // the store returns a list
         await BothAsync(new[,] { { 1, 2 }, { 3, 4 } });
         await BothAsync<object>((short)7);
         await BothAsync<Shape>(new Circle("red", 2));
@@ -58,7 +59,7 @@ public sealed class GrainCallOracleTests
         {
             await CheckAsync(new Carrying<T>(value), isStored);
             await CheckAsync(new List<Carrying<T>> { new(value) }, isStored);
-            await CheckAsync(value, isStored: false); // a stored value needs an object for its second form
+            await CheckAsync(value, isStored);
         }
 
         async Task CheckAsync<T>(T value, bool isStored)
@@ -98,6 +99,26 @@ public sealed class GrainCallOracleTests
                 Expect(way, await heard.NextAsync());
             }
         }
+    }
+
+    [Fact]
+    public async Task Worker_gets_replies_by_name_and_its_error_gives_the_sender_the_line_to_add()
+    {
+        await using var cluster = new LocalCluster();
+        var silo = await cluster.AddAsync(static options => options.MessageTypes.AddCodec(new OrleansCodec(ValueNode.OrleansServices)));
+        var worker = await cluster.AddAsync();
+        silo.Messages.HandleRequest<string, Circle>(static (color, _, _) => new(new Circle(color, 2)));
+        worker.Messages.Handle<Circle>(static (_, _, _) => default);
+        await cluster.FormedAsync();
+
+        var reply = await worker.Messages.RequestAsync<string, Circle>(silo.Id, "red", cancellationToken: Token);
+        var result = await silo.Messages.SendAsync(Target.Node(worker.Id), reply, cancellationToken: Token);
+
+        Assert.Equal(new Circle("red", 2), reply);
+        Assert.Contains(
+            $"options.MessageTypes.Register<Circle>(MessageTypeNumber.FromName(\"{typeof(Circle).FullName}\"), MessagePackCodec.Default);",
+            Assert.Single(result.Targets).Error,
+            StringComparison.Ordinal);
     }
 
     /// <summary>Describes all that a program can tell of a value: types, fields, kinds of time, comparers and shared references.</summary>

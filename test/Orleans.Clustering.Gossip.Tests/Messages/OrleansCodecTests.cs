@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Gossip;
+using Gossip.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Xunit;
@@ -16,20 +17,39 @@ public sealed class OrleansCodecTests
     public OrleansCodecTests() => _silo.AddCodec(new OrleansCodec(Services));
 
     [Fact]
-    public void What_the_default_codec_carries_whole_keeps_its_bytes()
+    public void Simple_values_stay_MessagePack_and_objects_take_the_form_of_Orleans()
     {
-        Check(new Carrying<string>("tea"));
-        Check(new Carrying<GrainId>(GrainId.Create("shop", "7")));
-        Check(new Exposed<int> { Value = 7 });
-        Check(new Shape("red"));
-        Check(new Plain<Carrying<object>>(new("tea")));
+        Check(7.5m);
+        Check(DateTimeOffset.UnixEpoch);
+        Check(DayOfWeek.Friday);
+        Check<List<string>>(["tea"]);
+        Check<Guid?[]>([Guid.Empty, null]);
+        Check(new Plain<int>(7)); // Orleans has no serializer for it
+        Assert.Equal(PayloadKind.Orleans, _silo.Encode(new Carrying<string>("tea")).Payload.Kind);
+        Assert.Equal(PayloadKind.Orleans, _silo.Encode(new Carrying<string>(new('a', 1_000_000))).Payload.Kind);
 
-        void Check<T>(T value)
-        {
-            var payload = _silo.Encode(value).Payload;
-            Assert.Equal(global::Gossip.MessagePackCodec.Default.Serialize(value), payload.Encoded.ToArray());
-            Assert.Equal(value, _plain.Decode<T>(payload));
-        }
+        void Check<T>(T value) => Assert.Equal(value, _plain.Decode<T>(_silo.Encode(value).Payload));
+    }
+
+    [Fact]
+    public void Registered_codec_is_used_and_needs_no_contract()
+    {
+        var circle = new Circle("red", 2);
+        _silo.Register<Circle>(MessageTypeNumber.FromName(typeof(Circle).FullName!), global::Gossip.MessagePackCodec.Default);
+        _silo.Register<Shape>(200, global::Gossip.JsonCodec.Default);
+
+        Assert.Equal(circle, _plain.Decode<Circle>(_silo.Encode(circle).Payload));
+        Assert.Equal(PayloadKind.Json, _silo.Encode(new Shape("red")).Payload.Kind);
+        Assert.Equal(PayloadKind.Json, _silo.EncodeValue(new Shape("red"), ValueUse.Stored).Payload.Kind);
+    }
+
+    [Fact]
+    public void Member_without_an_id_is_in_no_message()
+    {
+        var sent = _silo.Encode(new Login { User = "ann", Password = "hunter2", WithoutId = 7 }).Payload;
+
+        Assert.Equal((PayloadKind.Orleans, true), (sent.Kind, sent.Bundle is null));
+        Assert.True(_silo.Decode<Login>(sent) is { User: "ann", Password: null, WithoutId: 0 });
     }
 
     [Theory]
@@ -46,13 +66,11 @@ public sealed class OrleansCodecTests
         Assert.Equal([Payment.Sample], Pass<List<Payment>>([Payment.Sample]));
         Assert.Equal(Payment.Sample, Pass(new Dictionary<string, object> { ["paid"] = Payment.Sample })["paid"]);
         Assert.Equal([new Shape("red"), 7], Pass<List<object>>([new Shape("red"), 7]));
-        Assert.NotEqual(PayloadKind.Orleans, _silo.Encode<List<object>>(["tea"]).Payload.Kind);
         Assert.Equal(7, Pass(new Carrying<object>(7)).Value);
         Assert.Equal("secret", Pass(new Hidden { Text = "secret" }).Text);
         Assert.Equal(new Circle("red", 2), Pass<Shape>(new Circle("red", 2)));
         Assert.Equal(PayloadKind.Orleans, _silo.Encode(new Carrying<Exception>(new InvalidOperationException())).Payload.Kind);
         Assert.True(Pass(ring) is var copy && copy.Next == copy);
-        Assert.NotEqual(PayloadKind.Orleans, _silo.Encode(new Shape("red")).Payload.Kind);
 
         T Pass<T>(T value) => _silo.Decode<T>(_silo.EncodeValue(value).Payload);
     }
@@ -84,7 +102,7 @@ public sealed class OrleansCodecTests
     {
         var payload = _silo.Encode(Payment.Sample).Payload;
 
-        Assert.Contains("only a silo", Assert.Throws<PayloadException>(() => _plain.Decode<Payment>(payload)).Message, StringComparison.Ordinal);
+        Assert.Contains("Register<Payment>(", Assert.Throws<PayloadException>(() => _plain.Decode<Payment>(payload)).Message, StringComparison.Ordinal);
         Assert.Throws<PayloadException>(() => _silo.Decode<Payment>(new MessagePayload(PayloadKind.Orleans, payload.Encoded[..7])));
         Assert.Contains("written as type payment", Assert.Throws<PayloadException>(() => _silo.Decode<Hidden>(payload)).Message, StringComparison.Ordinal);
     }

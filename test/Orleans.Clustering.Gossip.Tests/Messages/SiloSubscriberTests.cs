@@ -29,21 +29,6 @@ public sealed class SiloSubscriberTests
         Assert.Equal(2, second.Calls);
     }
 
-    [Fact]
-    public async Task With_the_rules_of_04_a_subscription_begins_after_the_start()
-    {
-        await using var cluster = new DatabaseCluster(Database.Redis);
-        var worker = new Worker();
-
-        var silo = await cluster.AddSiloAsync(builder => builder.AddGossip(static options => options.UseVersion04Rules = true)
-            .AddStartupTask(static (services, token) => services.GetRequiredService<GossipTopics>().PublishAsync("news", 1, token).AsTask())
-            .Services.AddSingleton(worker).AddGossipSubscriber<int, Worker>("news"));
-        Assert.Equal(0, worker.Calls);
-
-        await silo.Get<GossipTopics>().PublishAsync("news", 2, Token);
-        Assert.Equal(1, worker.Calls);
-    }
-
     private static void AddWorker(ISiloBuilder silo, Worker worker) => silo.AddGossip().Services
         .AddSingleton(worker)
         .AddGossipSubscriber<int, Worker>("jobs", new() { QueueGroup = "workers", Timeout = Awaiting.Silence })

@@ -94,6 +94,17 @@ public sealed class TwoFormTests
         Assert.Equal(Text, _plain.Decode<Visit>(message).Guest);
     }
 
+    [Theory]
+    [InlineData("whole")]
+    [InlineData("shared")]
+    [InlineData("Orleans first")]
+    public void Copy_of_an_entry_keeps_its_bytes(string layout)
+    {
+        var copy = (SetEntry)new StoreTransaction().Set("copy", Entry(layout, _silo).Value).Build().Edits[0];
+
+        Assert.Equal(Frozen[layout], $"{(int)copy.Kind:X2}{Convert.ToHexString(copy.Value.Span)}");
+    }
+
     [Fact]
     public void Edited_value_is_not_read_from_its_outdated_second_form()
     {

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Gossip;
-using Gossip.Codecs;
 using Gossip.Compatibility;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
@@ -123,12 +122,12 @@ public sealed class ReleasedDirectoryTests : IDisposable
         await using var silo = await StartAsync(_directory);
 
         var item = await silo.Node.Store.GetAsync("long", Token);
-        Assert.Equal(ValueForm.Shared, item!.Value.Bundle!.Layout);
+        Assert.Equal(PayloadKind.MessagePack, item!.Value.Bundle!.Stored!.Value.Kind);
         Assert.Equal(LongText, item.Read<Item>().Name);
         Assert.Equal(LongText, item.Read<PlainItem>().Name);
 
         var audit = await silo.Node.Store.GetAsync("long-objects", Token);
-        Assert.Equal(ValueForm.OrleansFirst, audit!.Value.Bundle!.Layout);
+        Assert.Equal(PayloadKind.Orleans, audit!.Value.Bundle!.Stored!.Value.Kind);
         Assert.Equal([7, LongText], audit.Read<Audit>().Details.Values);
         Assert.Equal([7L, LongText], audit.Read<PlainAudit>().Details.Values); // MessagePack keeps no width of a number
     }

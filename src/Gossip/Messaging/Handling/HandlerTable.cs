@@ -35,7 +35,7 @@ internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types
     public HandlerEntry[] Find(int type, MessageVerb verb) => _handlers.TryGetValue(Key(type, verb), out var entries) ? entries : [];
 
     /// <summary>Finds the handlers of a value's own type and its bases, for a type without handlers. A request gets only the most specific one.</summary>
-    public HandlerEntry[] FindRelated(in MessagePayload payload, MessageVerb verb) => !types.Rules.ReachesRelatedHandlers ? [] :
+    public HandlerEntry[] FindRelated(in MessagePayload payload, MessageVerb verb) =>
     [
         .. (payload.Bundle?.EachName() ?? []).Select(name => types.FindByName(name)?.Number ?? 0)
             .Where(static type => type >= MessageTypeNumber.FirstUser).Distinct()

@@ -78,7 +78,7 @@ internal partial struct LaneHeader
     [Field(18)]
     public bool IsRefusal { get; set; }
 
-    /// <summary>Whether the sender reads bundles. An Orleans client says so, because its first request can arrive before its features.</summary>
+    /// <summary>Set by an Orleans client for 0.12, which otherwise leaves out Orleans' form until it has the client's features.</summary>
     [Field(20)]
     public bool ReadsBundles { get; set; }
 

@@ -2,8 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
+using Gossip.Codecs;
 
 namespace Gossip.Messaging;
 
@@ -13,8 +12,7 @@ namespace Gossip.Messaging;
 /// </summary>
 internal static class MessageTypeNames
 {
-    /// <summary>The lowest number of a name. From here on, each takes five bytes as a varint.</summary>
-    public const int First = 1 << 28;
+    public const int First = TypeNames.FirstNumber;
 
     /// <summary>The reserved number that a named message shows to earlier versions, which then answer that they have no handler.</summary>
     public const int Placeholder = 63;
@@ -25,30 +23,7 @@ internal static class MessageTypeNames
     /// <summary>The names that this process has used, for errors and logs. No other node can add to them.</summary>
     private static readonly ConcurrentDictionary<int, string> Known = new();
 
-    public static string Of(Type type)
-    {
-        if (type.IsArray)
-        {
-            return $"{Of(type.GetElementType()!)}[{new string(',', type.GetArrayRank() - 1)}]";
-        }
-
-        if (Nullable.GetUnderlyingType(type) is { } underlying)
-        {
-            return Of(underlying);
-        }
-
-        if (type.IsConstructedGenericType)
-        {
-            return $"{Of(type.GetGenericTypeDefinition())}[{string.Join(',', type.GenericTypeArguments.Select(Of))}]";
-        }
-
-        var attribute = type.CustomAttributes.FirstOrDefault(static found => found.AttributeType.FullName is "Orleans.AliasAttribute");
-        return attribute?.ConstructorArguments is [{ Value: string alias }] ? alias : type.FullName!;
-    }
-
-    public static bool IsOfFramework(Type type) => type.IsArray || type.Namespace.AsSpan() is "System" || type.Namespace.AsSpan().StartsWith("System.");
-
-    /// <summary>Gets the <see cref="Codecs.PayloadBundle.Names"/> of a value. Bases of the framework, such as IEquatable, select no handler.</summary>
+    /// <summary>Gets the <see cref="PayloadBundle.Names"/> of a value. Bases of the framework, such as IEquatable, select no handler.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A trimmed program sends only the names of the interfaces that it uses.")]
     public static byte[] OfValue(Type own, Type declared)
     {
@@ -59,7 +34,7 @@ internal static class MessageTypeNames
         }
 
         var interfaces = own.GetInterfaces();
-        bases.AddRange(interfaces.OrderBy(type => interfaces.Count(type.IsAssignableFrom)).ThenBy(Of, StringComparer.Ordinal)); // the most specific first
+        bases.AddRange(interfaces.OrderBy(type => interfaces.Count(type.IsAssignableFrom)).ThenBy(TypeNames.Of, StringComparer.Ordinal)); // the most specific first
         Type[] all = [.. bases.Where(SelectsHandlers).Take(MaxOfValue - 2).Prepend(own).Append(declared).Distinct()];
         var names = new byte[all.Length == 1 ? 0 : all.Length * sizeof(int)];
         for (var i = 0; i < names.Length; i += sizeof(int))
@@ -72,12 +47,11 @@ internal static class MessageTypeNames
 
     public static int NumberOf<T>() => Named<T>.Number;
 
-    public static int NumberOf(Type type) => NumberOf(Of(type));
+    public static int NumberOf(Type type) => NumberOf(TypeNames.Of(type));
 
     public static int NumberOf(string name)
     {
-        var hash = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
-        var number = First + (int)(hash % (int.MaxValue - First + 1));
+        var number = TypeNames.NumberOf(name);
         return Known.GetOrAdd(number, name) is var known && known == name
             ? number
             : throw new MessageTypeException($"The message types '{known}' and '{name}' have the same hash. Give one of them another name or a number.");
@@ -92,11 +66,11 @@ internal static class MessageTypeNames
     private static bool SelectsHandlers(Type type)
     {
         var namesReply = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IGossipRequest<>);
-        return !namesReply && !IsOfFramework(type);
+        return !namesReply && !TypeNames.IsOfFramework(type);
     }
 
     private static class Named<T>
     {
-        public static int Number => field != 0 ? field : field = NumberOf(Of(typeof(T)));
+        public static int Number => field != 0 ? field : field = NumberOf(TypeNames.Of(typeof(T)));
     }
 }

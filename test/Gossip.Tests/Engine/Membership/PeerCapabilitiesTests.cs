@@ -1,5 +1,4 @@
 using Gossip.Engine;
-using Gossip.Messaging;
 using Gossip.Silos;
 using Xunit;
 
@@ -33,20 +32,6 @@ public sealed class PeerCapabilitiesTests
         Assert.Equal(minor >= 6, peer.AnswersTrialsEverywhere);
         Assert.Equal(minor >= 6, peer.TakesLargeContexts);
         Assert.Equal(minor >= 10, peer.UsesAgreementBypass);
-    }
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public void Only_silos_and_clients_of_0_4_get_the_single_form(int minor, ulong features)
-    {
-        var member = new ClusterMember(default(NodeId)) { Capabilities = new((NodeFeatures)features) };
-        var silo = member with { Metadata = new(new Dictionary<string, MetadataValue> { [SiloMetadata.AddressKey] = "127.0.0.1:11111@1" }) };
-        var withoutOrleans = minor >= 5 ? ReadableForm.Bundle : ReadableForm.Common;
-        var withOrleans = minor == 4 ? ReadableForm.Single : withoutOrleans;
-
-        Assert.Equal(withoutOrleans, ReadableForms.OfMember(member));
-        Assert.Equal(withOrleans, ReadableForms.OfMember(silo));
-        Assert.Equal(withOrleans, ReadableForms.OfClient(member.Capabilities));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Gossip.Codecs;
 using Gossip.Messaging;
 using Gossip.Testing;
 using Gossip.Wire;
@@ -14,7 +15,7 @@ public sealed class MessageTypeNamesTests
     [InlineData(typeof(int?), "System.Int32")]
     [InlineData(typeof(Price[,]), "Gossip.Tests.Messaging.Payloads.MessageTypeNamesTests+Price[,]")]
     [InlineData(typeof(Dictionary<string, int[]>), "System.Collections.Generic.Dictionary`2[System.String,System.Int32[]]")]
-    public void Name_has_no_assembly_or_version(Type type, string name) => Assert.Equal(name, MessageTypeNames.Of(type));
+    public void Name_has_no_assembly_or_version(Type type, string name) => Assert.Equal(name, TypeNames.Of(type));
 
     [Theory]
     [InlineData(5, "")]

@@ -1,8 +1,9 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Gossip.Codecs;
 
-namespace Gossip.Codecs;
+namespace Gossip.Messaging;
 
 /// <summary>
 /// Completes a value that Orleans has deserialized with the fields that Orleans does not write. They come from a copy of the value that was read from

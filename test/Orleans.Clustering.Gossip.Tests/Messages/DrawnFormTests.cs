@@ -1,0 +1,117 @@
+using System.Globalization;
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Gossip;
+using Gossip.SiloProgram.Values;
+using Gossip.Tests;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>Seeds draw types and values. <c>GOSSIP_FIRST_SEED</c> chooses other ones.</summary>
+[Slow]
+public sealed class DrawnFormTests
+{
+    private const int Seeds = 400;
+
+    private static readonly int FirstSeed = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_FIRST_SEED") ?? "1", CultureInfo.InvariantCulture);
+
+    private readonly ValueNode _silo = ValueNode.Silo();
+    private readonly ValueNode _worker = ValueNode.Worker();
+
+    [Fact]
+    public void Message_arrives_as_the_argument_of_a_grain_call()
+    {
+        var faults = Play(nameof(Send), static text => text).Where(static result => result.Returned != result.Expected);
+
+        AssertNone(faults);
+    }
+
+    [Fact]
+    public void Value_that_a_silo_stores_returns_equal_or_is_refused()
+    {
+        var results = Play(nameof(StoreOnSilo), ValueText.AsStored);
+
+        AssertNone(results.Where(static result => result.Returned is { } returned && returned != result.Expected));
+        Assert.InRange(results.Count(static result => result.Returned is null), 1, Seeds / 10);
+    }
+
+    [Fact]
+    public void Value_with_harmless_converters_is_never_refused()
+    {
+        _silo.Types.DeclareConverterHarmless<Sku>();
+        _silo.Types.DeclareConverterHarmless<CustomerId>();
+
+        AssertNone(Play(nameof(StoreOnSilo), ValueText.AsStored).Where(static result => result.Returned != result.Expected));
+    }
+
+    [Fact]
+    public void Worker_reads_each_value_that_a_silo_has_stored_by_name()
+    {
+        // A worker's collections have comparers that resist chosen keys.
+        var comparers = new Regex(@"(CollisionResistant\w+|\w*EqualityComparer)(`\d)?", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture);
+        var results = Play(nameof(ReadOnWorker), text => comparers.Replace(ValueText.AsStored(text), "default"))
+            .FindAll(static result => result.Returned is not null);
+
+        AssertNone(results.Where(static result => result.Returned != result.Expected));
+        Assert.InRange(results.Count, Seeds / 4, Seeds);
+    }
+
+    private static void AssertNone(IEnumerable<Result> faults) => Assert.True(!faults.Any(), string.Join('\n', faults.Take(20)));
+
+    private List<Result> Play(string way, Func<string, string> show)
+    {
+        var method = typeof(DrawnFormTests).GetMethod(way, BindingFlags.Instance | BindingFlags.NonPublic)!;
+        return [.. Enumerable.Range(FirstSeed, Seeds).Select(PlaySeed)];
+
+        Result PlaySeed(int seed)
+        {
+            var drawn = new ValueDraw(seed).Draw();
+            var type = $"{ValueText.NameOf(drawn.Value.GetType())} as {drawn.Read.Name}";
+            try
+            {
+                var (expected, returned) = ((object, object?))method.MakeGenericMethod(drawn.Written, drawn.Read).Invoke(this, [drawn.Value])!;
+                return new(seed, type, show(ValueText.Of(expected)), returned is null ? null : show(ValueText.Of(returned)));
+            }
+            catch (TargetInvocationException e)
+            {
+                throw new InvalidOperationException($"Seed {seed}, {type}", e.InnerException);
+            }
+        }
+    }
+
+    private (object, object?) Send<TWritten, TRead>(TWritten value)
+    {
+        var orleans = ValueNode.OrleansServices.GetRequiredService<Serializer>();
+        return (orleans.Deserialize<object>(orleans.SerializeToArray<object>(value!))!, _silo.Receive<TRead>(_silo.Send(value)));
+    }
+
+    private (object, object?) StoreOnSilo<TWritten, TRead>(TWritten value) => (value!, TryStore(value) is { } stored ? _silo.Read<TRead>(stored) : null);
+
+    private (object, object?) ReadOnWorker<TWritten, TRead>(TWritten value) =>
+        (value!, TryStore(value) is { Kind: PayloadKind.MessagePack } stored ? _worker.Read<TRead>(stored) : null);
+
+    private MessagePayload? TryStore<T>(T value)
+    {
+        try
+        {
+            return _silo.Store(value);
+        }
+        catch (PayloadException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>What was returned is null if the write was refused.</summary>
+    private sealed record Result(int Seed, string Type, string Expected, string? Returned)
+    {
+        public override string ToString()
+        {
+            var start = Math.Max(0, Expected.AsSpan().CommonPrefixLength(Returned) - 30);
+            return $"Seed {Seed}, {Type}: {string.Concat((Returned ?? "refused").Skip(start).Take(100))} for {string.Concat(Expected.Skip(start).Take(100))}";
+        }
+    }
+}
