@@ -12,7 +12,7 @@ internal enum Presence
     Suspected,
 
     /// <summary>Its port is closed, but gossip still gives it time to show that it runs.</summary>
-    Refusing,
+    PortClosed,
     Running,
 
     /// <summary>Its port is closed, or the platform has deleted it.</summary>
@@ -98,14 +98,14 @@ internal sealed class Peer(NodeInstance node)
 
     public void OnPresence(TimeSpan now, Presence presence)
     {
-        var isPresent = presence is Presence.Suspected or Presence.Refusing or Presence.Running;
+        var isPresent = presence is Presence.Suspected or Presence.PortClosed or Presence.Running;
         if (!isPresent && presence <= Presence && HasEnded)
         {
             return; // an end still counts when gossip has forgotten the node
         }
 
         Presence = presence;
-        _goneSince = HasEnded || presence == Presence.Refusing ? _goneSince ?? now : null;
+        _goneSince = HasEnded || presence == Presence.PortClosed ? _goneSince ?? now : null;
     }
 
     public void OnStatus(TimeSpan now, NodeStatus status, PartitionTable? own)

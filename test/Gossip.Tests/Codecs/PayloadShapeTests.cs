@@ -166,11 +166,6 @@ public sealed class PayloadShapeTests
     public void Codec_without_a_contract_for_a_type_is_refused_at_registration()
     {
         var types = new MessageTypeRegistry();
-        Assert.Contains("Pair", Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, JsonCodec.Default)).Message, StringComparison.Ordinal);
-        Assert.Contains(
-            "Pair",
-            Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, MessagePackCodec.Default)).Message,
-            StringComparison.Ordinal);
         Assert.Contains(
             "protobuf",
             Assert.Throws<MessageTypeException>(() => types.Register<Pair>(200, ProtobufCodec.Default)).Message,

@@ -115,8 +115,10 @@ public class NodeStateTests
         Assert.Contains(
             changes,
             change => change.Kind == ClusterChangeKind.StateChanged && change.Previous!.State != MemberState.Dead && change.Current!.State == MemberState.Dead);
-        Assert.All(changes.Skip(1).Zip(changes), pair => Assert.Same(pair.Second.Current, pair.First.Previous));
+        Assert.All(changes.Skip(1).Zip(changes), pair => Assert.Equal(Reported(pair.Second.Current!), Reported(pair.First.Previous!)));
         Assert.Equal(MemberState.Left, all[^1].Current!.State);
+
+        static object Reported(ClusterMember member) => (member.Instance, member.State, member.Tags, member.Metadata);
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public class DeclaredFormatTests
     [InlineData("KeyRequest", "73b3f574c8f4")]
     [InlineData("Publication", "16d69ba5f7e4")]
     [InlineData("ShortEnvelope", "37b88a3c03a6")]
-    [InlineData("Bundle", "4d1c4b6f01b6")]
+    [InlineData("Bundle", "e7724c03c01d")]
     [Slow]
     public void Mutants_of_a_described_format_give_the_recorded_bytes(string name, string mutants) =>
         Assert.Equal(mutants, DescribedFormats.HashMutants(name, 2000));

@@ -35,7 +35,7 @@ public sealed class DrawnFormTests
         var results = Play(nameof(StoreOnSilo), ValueText.AsStored);
 
         AssertNone(results.Where(static result => result.Returned is { } returned && returned != result.Expected));
-        Assert.InRange(results.Count(static result => result.Returned is null), 1, Seeds / 10);
+        Assert.InRange(results.Count(static result => result.Returned is null), 1, Seeds / 4); // those with a converter that need Orleans' form
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Gossip.Primitives;
 
 namespace Gossip.Agreement;
 

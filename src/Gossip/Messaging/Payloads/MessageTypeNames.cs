@@ -34,7 +34,8 @@ internal static class MessageTypeNames
         }
 
         var interfaces = own.GetInterfaces();
-        bases.AddRange(interfaces.OrderBy(type => interfaces.Count(type.IsAssignableFrom)).ThenBy(TypeNames.Of, StringComparer.Ordinal)); // the most specific first
+        var mostSpecificFirst = interfaces.OrderBy(type => interfaces.Count(type.IsAssignableFrom)).ThenBy(TypeNames.Of, StringComparer.Ordinal);
+        bases.AddRange(mostSpecificFirst);
         Type[] all = [.. bases.Where(SelectsHandlers).Take(MaxOfValue - 2).Prepend(own).Append(declared).Distinct()];
         var names = new byte[all.Length == 1 ? 0 : all.Length * sizeof(int)];
         for (var i = 0; i < names.Length; i += sizeof(int))

@@ -1,5 +1,4 @@
 using Gossip.Engine;
-using Gossip.Silos;
 using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;

@@ -73,7 +73,7 @@ public sealed class TypeGuardTests
         Guard<Wipe>();
         await _cluster.Run(Receiver.Topics.SubscribeAsync<Wipe>(Topic, (_, _, _) => Reach(), cancellationToken: Token));
 
-        AssertRefused(await PublishAsync(new Note(1)));
+        AssertRefused(await PublishAsync(Unnamed(1)));
     }
 
     [Fact]
@@ -108,12 +108,12 @@ public sealed class TypeGuardTests
         await _cluster.Run(Receiver.Topics.SubscribeAsync<Wipe>(Topic, (_, _, _) => Reach(), cancellationToken: Token));
 
         AssertRefused(await PublishAsync(new Wipe(2)));
-        AssertRefused(await PublishAsync(new Note(2)));
+        AssertRefused(await PublishAsync(Unnamed(2)));
         Assert.Null(await PublishAsync(new Wipe(1)));
-        Assert.Null(await PublishAsync(new Note(1)));
+        Assert.Null(await PublishAsync(Unnamed(1)));
         rule.Dispose();
         Assert.Null(await PublishAsync(new Wipe(2)));
-        Assert.Null(await PublishAsync(new Note(2)));
+        Assert.Null(await PublishAsync(Unnamed(2)));
 
         Assert.Equal((4, 4), (_asked, _reached));
     }
@@ -127,6 +127,9 @@ public sealed class TypeGuardTests
 
         Assert.Contains("LimitTime", await PublishAsync(new Note(1)), StringComparison.Ordinal);
     }
+
+    /// <summary>A value that names no class, as from a program in another language.</summary>
+    private static Dictionary<string, int> Unnamed(int id) => new(StringComparer.Ordinal) { ["Id"] = id };
 
     private void AssertRefused(string? error)
     {

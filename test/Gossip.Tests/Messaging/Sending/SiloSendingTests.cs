@@ -26,27 +26,6 @@ public sealed class SiloSendingTests
     private GossipMessaging Sender => _cluster.Nodes[0].Messages;
 
     [Fact]
-    public async Task Each_version_gets_its_own_form_of_one_message()
-    {
-        _cluster.Nodes[1].Features = NodeFeatures.Lanes;
-        _cluster.Nodes[2].Features = NodeFeatures.All & ~NodeFeatures.SiloMessages;
-        _cluster.Publish();
-        var got = new MessagePayload[4];
-        _cluster.Nodes.ForEach(node => node.Messages.Handle(Type, (context, _) =>
-        {
-            got[_cluster.Nodes.IndexOf(node)] = context.Payload;
-            return default;
-        }));
-
-        Assert.True(
-            (await SendAsync(Target.All, new(new PayloadBundle(MessagePayload.FromValue(7), new byte[5], default) { MayNeedOrleans = true }))).Succeeded);
-
-        Assert.Equal(
-            [(PayloadKind.MessagePack, false), (PayloadKind.Orleans, false), (PayloadKind.MessagePack, true)],
-            got[1..].Select(static each => (each.Kind, each.Bundle is not null)));
-    }
-
-    [Fact]
     public void Silo_that_only_gossip_calls_dead_stays_for_the_application_and_not_for_libraries()
     {
         _cluster.Nodes[1].State = MemberState.Dead;

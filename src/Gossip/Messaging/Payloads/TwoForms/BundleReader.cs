@@ -2,7 +2,7 @@ using Gossip.Codecs;
 
 namespace Gossip.Messaging;
 
-/// <summary>Reads what versions 0.5 to 0.12 wrote in two forms, on a node with Orleans. Orleans' form decides, and the common one supplies what that cannot.</summary>
+/// <summary>Reads what versions 0.5 to 0.12 wrote in two forms. Orleans' form decides, and the common one supplies what that cannot.</summary>
 /// <param name="orleans">Orleans' serializer.</param>
 /// <param name="readCommon">Reads the common form.</param>
 /// <param name="contained">The type, and the types within it.</param>

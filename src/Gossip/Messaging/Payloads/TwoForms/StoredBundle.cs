@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using Gossip.Agreement;
 using Gossip.Codecs;
+using Gossip.Primitives;
 using Code = MessagePack.MessagePackCode;
 using Reader = MessagePack.MessagePackReader;
 using TokenType = MessagePack.MessagePackType;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 
-namespace Gossip.Agreement;
+namespace Gossip.Primitives;
 
 /// <summary>CRC-32C, as in iSCSI (RFC 3720, appendix B.4). It uses the processor's CRC instruction if available.</summary>
 internal static class Crc32C
