@@ -19,7 +19,7 @@ internal static class PartFormat
 
     public static MessagePayload Write(ulong id, int index, ReadOnlySpan<byte> part)
     {
-        var bytes = new byte[IdSize + IndexSize + part.Length];
+        var bytes = GC.AllocateUninitializedArray<byte>(IdSize + IndexSize + part.Length);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, id);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(IdSize), index);
         part.CopyTo(bytes.AsSpan(IdSize + IndexSize));

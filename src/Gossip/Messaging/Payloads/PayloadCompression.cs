@@ -85,7 +85,7 @@ internal sealed class PayloadCompression
         refusal = null;
         if (compression == None)
         {
-            payload = source.ToArray();
+            payload = ByteCopy.Of(source);
             return true;
         }
 
