@@ -16,6 +16,14 @@ internal static class TypeNames
     /// <summary>Gets a name from which the type can be built again.</summary>
     public static string OfClass(Type type) => Of(type, keepsNullable: true);
 
+    /// <summary>Gets a name as C# writes it, without namespaces.</summary>
+    public static string InSource(Type type) => type switch
+    {
+        { IsArray: true } => $"{InSource(type.GetElementType()!)}[]",
+        { IsConstructedGenericType: true } => $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(InSource))}>",
+        _ => type.Name,
+    };
+
     public static bool IsOfFramework(Type type) => type.IsArray || type.Namespace.AsSpan() is "System" || type.Namespace.AsSpan().StartsWith("System.");
 
     public static int NumberOf(string name)

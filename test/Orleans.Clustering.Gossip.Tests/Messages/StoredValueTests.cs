@@ -42,6 +42,7 @@ public sealed class StoredValueTests
         Assert.Equal(ValueText.Of(noon), ValueText.Of(_worker.Read<DateTime>(_silo.Store(noon))));
         Assert.Equal(ValueText.Of(noon), ValueText.Of(_silo.Read<Carrying<DateTime>>(_worker.Store(new Carrying<DateTime>(noon))).Value));
         Assert.Equal(ValueText.Of(noon), ValueText.Of(_worker.Receive<DateTime>(_silo.Send(noon))));
+        Assert.All(new[] { DateTime.MinValue, DateTime.MaxValue }, end => Assert.Equal(end, _silo.Pass(DateTime.SpecifyKind(end, kind))));
     }
 
     [Theory]
@@ -89,6 +90,34 @@ public sealed class StoredValueTests
 
         Assert.Equal(7, _silo.Read<Login>(stored).WithoutId);
         Assert.DoesNotContain("hunter2", TextOf(stored), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(BothKinds))]
+    public void Constructor_and_initializer_do_not_change_a_value_again(bool isSilo)
+    {
+        var order = new Order("a", 5) { IsOpen = false, Note = null };
+
+        Assert.Equal(ValueText.Of(order), ValueText.Of((isSilo ? _silo : _worker).Pass(order)));
+    }
+
+    [Fact]
+    public void Set_behind_a_collection_stays_a_set() => Assert.IsType<HashSet<int>>(_silo.Pass(new Carrying<ICollection<int>>(new HashSet<int> { 7 })).Value);
+
+    [Fact]
+    public void Object_that_Orleans_does_not_know_is_written_by_name()
+    {
+        Assert.Equal(new Paint("red"), _silo.Read<Paint>(_silo.Store<object>(new { Color = "red" })));
+        Assert.Equal(PayloadKind.MessagePack, _silo.Types.EncodeValue<object>(new { Color = "red" }).Payload.Kind);
+    }
+
+    [Fact]
+    public void Parsed_JSON_is_refused_with_its_remedy()
+    {
+        var parsed = JsonSerializer.Deserialize<Dictionary<string, object>>("""{ "count": 1 }""")!;
+
+        Assert.Contains("register Dictionary<String, Object>", Assert.Throws<PayloadException>(() => _silo.Store(parsed)).Message, StringComparison.Ordinal);
+        Assert.Contains("Register<Dictionary<String, Object>>(", Assert.Throws<PayloadException>(() => _silo.Send(parsed)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -160,6 +189,22 @@ public sealed class StoredValueTests
     private static string TextOf(MessagePayload payload) => Encoding.Latin1.GetString(payload.Encoded.Span);
 
     private static string Reverse(string text) => string.Concat(text.Reverse());
+
+    [GenerateSerializer]
+    internal sealed class Order(string id, int cents)
+    {
+        [Id(0)]
+        public string Id { get; } = "order-" + id;
+
+        [Id(1)]
+        public int Cents { get; private set; } = cents * 100;
+
+        [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool IsOpen { get; set; } = true;
+
+        [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Note { get; set; } = "none";
+    }
 
     [GenerateSerializer]
     internal sealed record Paint(string Color);
