@@ -154,7 +154,6 @@ public sealed class RegisterSimulationTests
     [Long(IsPatient = true)]
     [InlineData(nameof(SkippedFlush), 1)]
     [InlineData(nameof(LowerBallot), 1)]
-    [InlineData(nameof(ForgottenSeal), 102)]
     [InlineData(nameof(UnchosenSeal), 1)]
     [InlineData(nameof(RepeatedInstall), 145)]
     [InlineData(nameof(SealedRead), 1)]
@@ -208,6 +207,40 @@ public sealed class RegisterSimulationTests
         }
 
         var walk = Exploration.Walk(Rivals with { Operations = 2 }, name.Length == 0 ? new RegisterBug() : RegisterBug.All[name](), steps);
+
+        Assert.Equal(isSeen, walk.Violation is not null);
+    }
+
+    /// <summary>One proposer has sealed an epoch, and a second one takes it over.</summary>
+    [Theory]
+    [InlineData(nameof(ForgottenSeal), true)]
+    [InlineData("", false)]
+    public void Acceptor_reports_its_seal_to_the_next_proposer(string name, bool isSeen)
+    {
+        string[] steps =
+        [
+            "call p0->a0 Prepare",
+            "call p0->a1 Prepare",
+            "call p0->a0 Accept 1:",
+            "call p1->a0 Prepare 1:",
+            "reconfigure",
+            "call p0->a1 Query",
+            "call p0->a2 Query",
+            "call p0->a1 Accept 1:",
+            "call p1->a1 Prepare 1:",
+            "call p0->a0 Accept 2:",
+            "call p0->a1 Accept 2:",
+            "call p1->a0 Prepare 3:",
+            "call p1->a1 Prepare 3:",
+            "call p1->a0 Accept 3:",
+            "call p1->a1 Accept 3:",
+        ];
+        if (isSeen)
+        {
+            steps = [.. steps, "call p1->a0 Accept 3:", "call p1->a1 Accept 3:"]; // they have another value than they reported
+        }
+
+        var walk = Exploration.Walk(new ExplorationBounds(), name.Length == 0 ? new RegisterBug() : RegisterBug.All[name](), steps);
 
         Assert.Equal(isSeen, walk.Violation is not null);
     }

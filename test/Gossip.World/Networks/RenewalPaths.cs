@@ -1,3 +1,4 @@
+using Gossip.Agreement;
 using Gossip.Coordination;
 
 namespace Gossip.World;
@@ -11,10 +12,11 @@ internal sealed class RenewalPaths
     /// <summary>A voter receives the request, that voter flushes its vote, and the proposer receives the vote.</summary>
     private const int StepsOfRound = 3;
 
-    /// <summary>
-    /// The holder sends, asks for a takeover and receives, and a voter receives. The rounds are a prepare, an unfinished accept, and the renewal's own.
-    /// </summary>
-    private const int StepsOfRenewal = 4 + (3 * StepsOfRound);
+    /// <summary>The holder sends, asks another voter and receives, and a voter receives. One round decides the renewal.</summary>
+    private const int StepsOfRenewal = 4 + StepsOfRound;
+
+    /// <summary>A new coordinator first needs two further rounds: a prepare, and an unfinished accept.</summary>
+    private const int StepsAfterTakeover = StepsOfRenewal + (2 * StepsOfRound);
 
     /// <summary>The time from the first renewal that is due until the holder gives up its locks.</summary>
     private static readonly TimeSpan RenewalTime =
@@ -28,6 +30,8 @@ internal sealed class RenewalPaths
     private readonly List<NodeProcess> _voters;
     private readonly Dictionary<NodeProcess, Holder> _holders;
     private readonly Dictionary<(NodeProcess Holder, NodeProcess Voter), TimeSpan> _lastCutAt = [];
+    private Ballot _highestBallot;
+    private TimeSpan? _takeoverAt;
 
     public RenewalPaths(NodeWorld world, NetworkCluster cluster)
     {
@@ -35,6 +39,8 @@ internal sealed class RenewalPaths
         _cluster = cluster;
         _voters = cluster.Voters;
         _holders = cluster.Members.ToDictionary(static member => member, static _ => new Holder());
+        _highestBallot = FindHighestBallot();
+        world.Happened += NoteTakeover;
         world.Happened += () => cluster.Members.ForEach(Record);
     }
 
@@ -47,12 +53,23 @@ internal sealed class RenewalPaths
         }
 
         var steps = _holders[robbed].Steps.Count;
-        if (steps < StepsOfRenewal)
+        if (steps < (_holders[robbed].HasMetTakeover ? StepsAfterTakeover : StepsOfRenewal))
         {
             _world.Causes.Add(KnownLimit.NoPathForRenewal);
         }
 
         throw new ViolationException("locks-stay", $"the healthy {robbed} has lost its lock, with a path for {steps} steps ({_world.Result})");
+    }
+
+    private Ballot FindHighestBallot() =>
+        _voters.Max(static voter => voter.Node.CoordinationOrNull?.Host?.Agreement.Engine.Acceptor.PromisedBallot ?? default);
+
+    private void NoteTakeover()
+    {
+        if (FindHighestBallot() is var ballot && ballot > _highestBallot)
+        {
+            (_highestBallot, _takeoverAt) = (ballot, _world.Time.Now);
+        }
     }
 
     private void Record(NodeProcess member)
@@ -63,6 +80,7 @@ internal sealed class RenewalPaths
         }
 
         var holder = _holders[member];
+        holder.HasMetTakeover = _world.Time.Now - _takeoverAt <= RenewalTime;
         while (holder.Steps.TryPeek(out var oldest) && _world.Time.Now - oldest > RenewalTime)
         {
             holder.Steps.Dequeue();
@@ -112,6 +130,9 @@ internal sealed class RenewalPaths
 
         /// <summary>When the steps of the last <see cref="RenewalTime"/> ended. They stay as they are when the lock is lost.</summary>
         public Queue<TimeSpan> Steps { get; } = [];
+
+        /// <summary>Whether a voter has begun a takeover in the time of the <see cref="Steps"/>.</summary>
+        public bool HasMetTakeover { get; set; }
 
         /// <summary>The processes that have run in the present step.</summary>
         public HashSet<NodeProcess> HaveRun { get; } = [];
