@@ -29,7 +29,6 @@ jobs:
           - twins
           - oldest
           - detection
-          - behaviour
           - procedures
     runs-on: ubuntu-latest
     timeout-minutes: 120

@@ -39,6 +39,18 @@ jobs:
     needs: version
     uses: ./.github/workflows/nightly.yml
 
+  audit:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: .ci/audit
+        env:
+          GOSSIP_REQUIRE_AUDIT: 1
+
   # On Linux x64, because only there the library's package gets native code.
   libraries:
     needs: version
@@ -85,7 +97,7 @@ jobs:
           if-no-files-found: error
 
   push:
-    needs: [full, libraries, tool]
+    needs: [full, audit, libraries, tool]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:

@@ -37,7 +37,7 @@ internal sealed class CacheNode : IHostedLifecycleService, IHealthCheck, IDispos
             node.Messages.HandleRequest(CacheWire.BulkType, (request, _) => new(server.Answer(request.ReadBytes().Span, isQuick: false))),
         ];
         _sweeps = time.CreateTimer(_ => Sweep(), null, SweepPeriod, SweepPeriod);
-        Heartbeats = new HeartbeatLoop(node, Manager, metrics, application, logger, time);
+        Heartbeats = new HeartbeatLoop(node, Manager, metrics, application, time);
         _running = RunAsync(_stopping.Token);
     }
 

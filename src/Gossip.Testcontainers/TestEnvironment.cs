@@ -30,7 +30,7 @@ internal sealed record TestEnvironment(ClusterSettings Settings, bool ClientHasT
 
         if (Settings.DetectsFailuresQuickly && !HasVariable(container, nameof(GossipClusteringOptions.DeathVotes)))
         {
-            undone.Add(nameof(GossipClusteringOptions.DeathVotes)); // it would replace ReportDeathsAfter
+            undone.Add(nameof(GossipClusteringOptions.DeathVotes)); // it would override the limit of a pause
         }
 
         var host = container.HostConfig ?? new();

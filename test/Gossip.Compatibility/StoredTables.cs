@@ -62,11 +62,11 @@ public static class StoredTables
     private static async Task ReconfiguredAsync(Scenario scenario)
     {
         GossipNode[] nodes = [await scenario.StartAsync(1, TableFounding.Single), await scenario.StartAsync(2), await scenario.StartAsync(3)];
-        await UntilAsync(nodes, status => status.Acceptors.Length == 3);
+        await UntilAsync(nodes, status => status.Voters.Length == 3);
         await InsertAsync(nodes[0], "before", [1]);
         var next = await scenario.StartAsync(4);
         await scenario.LoseAsync(nodes[2]);
-        await UntilAsync([nodes[0], nodes[1], next], status => status.IsVoter && status.Acceptors.Length == 3);
+        await UntilAsync([nodes[0], nodes[1], next], status => status.IsVoter && status.Voters.Length == 3);
         await InsertAsync(next, "after", [2]);
         await scenario.EndAsync(nodes[0], nodes[1], next);
     }
@@ -75,7 +75,7 @@ public static class StoredTables
     private static async Task SucceededAsync(Scenario scenario)
     {
         GossipNode[] nodes = [await scenario.StartAsync(1, TableFounding.Single), await scenario.StartAsync(2), await scenario.StartAsync(3)];
-        await UntilAsync(nodes, status => status.Acceptors.Length == 3);
+        await UntilAsync(nodes, status => status.Voters.Length == 3);
         await InsertAsync(nodes[0], "before", [1]);
         await Task.WhenAll(scenario.LoseAsync(nodes[1]), scenario.LoseAsync(nodes[2]));
         await UntilAsync([nodes[0]], status => !status.HasQuorum);
@@ -163,7 +163,7 @@ public static class StoredTables
             var table = await nodes[0].Table.ReadAllAsync();
             var status = await nodes[0].GetTableStatusAsync();
             Write($"table {status.Incarnation} {status.Epoch} {table.Version.Number} {table.Version.Etag}");
-            foreach (var voter in status.Acceptors)
+            foreach (var voter in status.Voters)
             {
                 Write($"voter {voter.Node}");
             }

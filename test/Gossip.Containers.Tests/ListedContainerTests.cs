@@ -26,6 +26,5 @@ public sealed class ListedContainerTests(NodeImage image) : ContainerTest(image)
     private static ContainerBuilder TrustList(ContainerBuilder builder) => builder
         .WithEnvironment("Gossip__SeedsListAllNodes", "true")
         .WithEnvironment("Gossip__Table__Founding", "Seeds")
-        .WithEnvironment("Gossip__Table__Expect", "0")
-        .WithEnvironment("Gossip__Table__ExpectOf", "0");
+        .WithEnvironment("Gossip__Table__InitialNodes", "0");
 }

@@ -20,9 +20,7 @@ services:
       Gossip__BindAddress: 0.0.0.0:7946
       Gossip__EncryptionKeys__0: ${GOSSIP_KEY:?make a key with openssl rand -base64 32}
       Gossip__Seeds__0: node:7946
-      Gossip__Table__Founding: Expect
-      Gossip__Table__Expect: 3
-      Gossip__Table__ExpectOf: 5
+      Gossip__Table__InitialNodes: 3
     ports:
       - "127.0.0.1::8080"
     stop_grace_period: 15s

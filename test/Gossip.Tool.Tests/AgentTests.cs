@@ -73,7 +73,7 @@ public sealed class AgentTests(ToolCluster cluster) : IClassFixture<ToolCluster>
             var clustering = new Dictionary<string, string>
             {
                 ["ProviderType"] = "Gossip",
-                ["ReportDeaths"] = "true",
+                ["DeathVotes"] = "None",
                 [key] = key == "ServiceKey" ? "silos" : cluster.Seed,
             };
             var silo =

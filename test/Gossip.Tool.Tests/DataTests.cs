@@ -87,9 +87,8 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     [Theory]
     [InlineData("utf-8", true)]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
     [InlineData("utf-16BE", true)]
-    [InlineData("utf-16BE", false)]
+    [InlineData("utf-8", false)]
     public void JSON_in_another_encoding_is_JSON(string name, bool hasMark)
     {
         var encoding = Encoding.GetEncoding(name);

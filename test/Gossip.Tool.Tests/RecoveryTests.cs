@@ -29,7 +29,7 @@ public sealed class RecoveryTests
 
         Assert.True(serving.ExitCode == ExitCode.Failed, serving.ToString());
         Assert.True(removed.ExitCode == ExitCode.Success, removed.ToString());
-        await Awaiting.UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Acceptors.Length == 1);
+        await Awaiting.UntilAsync(async () => (await first.GetTableStatusAsync(Token)).Voters.Length == 1);
         Assert.Equal(ExitCode.Usage, (await RemoveAsync("nobody")).ExitCode);
 
         TableOptions Durable(string name, TableFounding founding) => new() { Founding = founding, DataDirectory = nodes.DirectoryOf(name) };

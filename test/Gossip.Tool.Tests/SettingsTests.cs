@@ -46,7 +46,7 @@ public sealed class SettingsTests : IDisposable
               "Gossip": {
                 "//": "a comment", "Seedz": [ "a" ], "MaxMembers": 1, "MaxMetadataBytes": "64KiB", "Listener": { "Url": "a" }, "Zone": "a", "DeathVotes": "None"
               },
-              "Orleans": { "Clustering": { "ProviderType": "Gossip", "ReportDeaths": true, "ReportDeath": true, "Table": { "Votess": true } } },
+              "Orleans": { "Clustering": { "ProviderType": "Gossip", "DeathVotes": "None", "DeathVote": true, "Table": { "Votess": true } } },
               "Gosip": { "Profile": "Wan" },
               "Gossips": { "OfTheApplication": 1 }
             }
@@ -61,7 +61,7 @@ public sealed class SettingsTests : IDisposable
                 $"Gossip:Seedz in {name} is not an option, and has no effect. Did you mean Gossip:Seeds?",
                 $"Gossip:Zone in {name} is not an option, and has no effect. Did you mean Gossip:Table:Zone?",
                 $"Orleans:Clustering:Table:Votess in {name} is not an option, and has no effect. Did you mean Orleans:Clustering:Table:Votes?",
-                $"Orleans:Clustering:ReportDeath in {name} is not an option, and has no effect. Did you mean Orleans:Clustering:ReportDeaths?",
+                $"Orleans:Clustering:DeathVote in {name} is not an option, and has no effect. Did you mean Orleans:Clustering:DeathVotes?",
                 $"The section Gosip in {name} has no effect. Did you mean Gossip?",
                 "MaxMembers is 1: choose 2 to 65536.",
             ],

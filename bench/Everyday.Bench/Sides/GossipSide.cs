@@ -72,7 +72,7 @@ internal sealed class GossipSide : Side
         }
 
         await Task.WhenAll(Keys.Select(key => _node.Store.SetAsync(key, Value)));
-        while ((await _node.GetCoordinationStatusAsync())?.Acceptors.Count(static voter => voter.State == TableAcceptorState.Serving) != settings.Ports.Length)
+        while ((await _node.GetCoordinationStatusAsync())?.Voters.Count(static voter => voter.State == TableVoterState.Serving) != settings.Ports.Length)
         {
             await Task.Delay(100);
         }

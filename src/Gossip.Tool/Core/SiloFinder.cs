@@ -68,7 +68,7 @@ internal static class SiloFinder
         return NodeOf(node, address, text);
     }
 
-    /// <summary>Version 0.6 knew no <see cref="SiloEntry.SiloName"/> beside a database. So the other names come first, and keep their meaning.</summary>
+    /// <summary>A text can be both the name of a node and another silo's <see cref="SiloEntry.SiloName"/>. The node comes first.</summary>
     private static List<SiloEntry> FindByName(Call call, List<SiloEntry> silos, string text)
     {
         var named = silos.FindAll(silo => silo.Name == text || silo.Node == text || SiloMembers.EndpointOf(silo.Address) == text);

@@ -64,11 +64,11 @@ internal sealed partial record AgreementNotice
     /// <summary>The node's zero-based index in the list of bootstrap nodes, or -1 if it is not in the list.</summary>
     public int BootstrapIndex { get; init; } = -1;
 
-    /// <summary>The number of nodes that the bootstrap needs (<c>InitialNodes</c> or <c>Expect</c>). 0 if the nodes are listed by address.</summary>
+    /// <summary>The number of nodes that the bootstrap needs (<c>InitialNodes</c>). 0 if the nodes are listed by address.</summary>
     [Field(11)]
     public int Expect { get; init; }
 
-    /// <summary>The largest number of nodes that may take part in the bootstrap (<c>InitialNodes</c> or <c>ExpectOf</c>).</summary>
+    /// <summary>The largest number of nodes that may take part in the bootstrap. Only a node of 0.12 can have more than <see cref="Expect"/>.</summary>
     [Field(12)]
     public int ExpectOf { get; init; }
 

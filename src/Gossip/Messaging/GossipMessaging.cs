@@ -27,8 +27,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     }
 
     /// <summary>The connection to the node's <see cref="IMessageHost"/>. Not for applications.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public MessageHostLink HostLink { get; }
+    internal MessageHostLink HostLink { get; }
 
     internal MessagingService Service { get; }
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
@@ -11,8 +10,7 @@ public sealed partial class GossipNode
     private volatile bool _isHostAskedToStop;
 
     /// <summary>The names of the other cluster in the latest refused join, or null. Orleans.Gossip.Testcontainers takes its client's ids from them.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public (string ClusterName, string ServiceId)? OtherCluster => RuntimeOrNull?.OtherNames is { } names ? (names.ClusterName, names.ServiceId) : null;
+    internal (string ClusterName, string ServiceId)? OtherCluster => RuntimeOrNull?.OtherNames is { } names ? (names.ClusterName, names.ServiceId) : null;
 
     /// <summary>Signals the node's host to stop. Null for a node without a host.</summary>
     internal Action? StopHost { get; init; }
@@ -81,7 +79,7 @@ public sealed partial class GossipNode
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <returns>The activity. Null if the member did not answer within 2 seconds, or runs a library version that does not support this request.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
-    public Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken = default) =>
+    internal Task<NodeActivity?> GetActivityAsync(NodeId id, CancellationToken cancellationToken = default) =>
         _activities.GetActivityAsync(id, cancellationToken);
 
     /// <summary>Gets a member's problems for <c>gossip doctor</c>, such as the reasons for which this library's health checks are not Healthy.</summary>
@@ -89,8 +87,7 @@ public sealed partial class GossipNode
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <returns>The text, which is empty if there are none. Null if the member did not answer, or runs a library version before 0.12.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<string?> GetHealthProblemsAsync(NodeId id, CancellationToken cancellationToken = default) =>
+    internal Task<string?> GetHealthProblemsAsync(NodeId id, CancellationToken cancellationToken = default) =>
         _healthReports.GetHealthProblemsAsync(id, cancellationToken);
 
     /// <summary>Atomically changes the tags and metadata of any member that allows it (see <see cref="GossipOptions.AllowUpdates"/>).</summary>

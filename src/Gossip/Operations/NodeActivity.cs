@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Gossip.Wire;
 
@@ -67,7 +66,6 @@ public sealed partial record NodeActivity
     /// A hash of the active silos and their tags, as the node knows them. It is 0 while its host is starting, or Orleans and gossip disagree there,
     /// and null before 0.11. Orleans.Gossip.Testcontainers compares it between nodes.
     /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     [JsonIgnore]
     public ulong? SiloDigest { get; internal init; }
 

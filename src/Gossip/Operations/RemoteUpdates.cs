@@ -20,15 +20,8 @@ internal sealed class RemoteUpdates(NodeContext node, MessagingService messages)
             return;
         }
 
-        try
-        {
-            await messages.Sender.Requests.RequestReplyAsync(
-                member, UpdateMessageType, MessagePayload.FromBytes(update.Encode()), RemoteUpdateOptions, cancellationToken).ConfigureAwait(false);
-        }
-        catch (NoHandlerException e)
-        {
-            throw new RequestRefusedException(e.Target, "the target's version of the library does not support remote updates. Upgrade that node");
-        }
+        await messages.Sender.Requests.RequestReplyAsync(
+            member, UpdateMessageType, MessagePayload.FromBytes(update.Encode()), RemoteUpdateOptions, cancellationToken).ConfigureAwait(false);
     }
 
     public void Serve(bool allowsUpdates, int maxBytes) => messages.Handlers.Add(UpdateMessageType, MessageVerb.Request, async (context, cancellationToken) =>

@@ -33,7 +33,7 @@ public sealed class TableRecovery
     /// <returns>The copies, most recent first. <see cref="RecoverAsync"/> would use the first one.</returns>
     /// <exception cref="TableRecoveryException">This node knows no table, or another survey is running.</exception>
     /// <exception cref="GossipStateException">The node is not running.</exception>
-    public async Task<ImmutableArray<TableStoreReport>> SurveyAsync(CancellationToken cancellationToken = default)
+    internal async Task<ImmutableArray<TableStoreReport>> SurveyAsync(CancellationToken cancellationToken = default)
     {
         var host = await _getHost(cancellationToken).ConfigureAwait(false);
         return [.. (await host.Succession.SurveyAsync(recover: false, cancellationToken).ConfigureAwait(false)).Copies.Select(ToReport)];
@@ -92,7 +92,7 @@ public sealed class TableRecovery
 /// <param name="Digest">A hash of the changes that produced the copy, as 32 hexadecimal digits. Members with the same copy have the same digest.</param>
 /// <param name="Version">The highest version of the table that the member has seen.</param>
 /// <param name="Age">The time since the member received the copy, or since the member restarted if that was later. The data itself can be older.</param>
-public sealed record TableStoreReport(NodeId Node, long Epoch, long Revision, string Ballot, string Digest, int Version, TimeSpan Age);
+internal sealed record TableStoreReport(NodeId Node, long Epoch, long Revision, string Ballot, string Digest, int Version, TimeSpan Age);
 
 /// <summary>Identifies a table that lost its majority, and the successor that replaced it.</summary>
 /// <param name="Table">The identifier of the lost table.</param>

@@ -119,8 +119,7 @@ internal sealed class ClusterInquiry(
     /// <summary>Handles the refusal of a question.</summary>
     public void OnRefused(in NodeEndpoint peer) => Complete(
         peer,
-        $"the node there does not have this node's key {keys.Ring.Primary}. Compare EncryptionKeys on both sides. {KeyChangeAdvice} "
-        + "On version 0.2 or 0.1, also compare ClusterName and ServiceId.");
+        $"the node there does not have this node's key {keys.Ring.Primary}. Compare EncryptionKeys on both sides. {KeyChangeAdvice}");
 
     /// <summary>Handles the end of a connection, or a question that could not be sent.</summary>
     public void OnLost(in NodeEndpoint peer)

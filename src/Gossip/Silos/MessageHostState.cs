@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip;
 
 /// <summary>The state of a silo in Orleans' membership. For the Orleans provider, and not for applications.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MessageHostState
+internal enum MessageHostState
 {
     /// <summary>The silo is not active yet.</summary>
     Joining = 0,

@@ -20,6 +20,11 @@ internal sealed class TestOverrides(IConfiguration? configuration = null) : IVal
 
     public static void Register(IServiceCollection services)
     {
+        if (TestVariables.Read(TestVariables.PauseLimit) is [var limit])
+        {
+            services.Configure<GossipClusteringOptions>(options => options.PauseLimit = TimeSpan.Parse(limit, CultureInfo.InvariantCulture));
+        }
+
         if (TestVariables.Read(TestVariables.Undo).Length > 0)
         {
             services.AddSingleton<IValidateOptions<GossipClusteringOptions>, TestOverrides>();

@@ -45,14 +45,14 @@ internal sealed class TestSiloCheck(IOptions<GossipClusteringOptions> options, I
         var hosts = machine.Resolve(AddressRule.HostOf(address));
         if (hosts.Count > 0 && !hosts.Any(host => MachineAddresses.IsUnspecified(host) || IsOwn(host)))
         {
-            yield return $"{option} is '{address}', which is not the container's address. Move that setting from the code to the section Gossip.";
+            yield return $"InitialNodes is '{address}', which is not the container's address. Move that setting from the code to the section Gossip.";
         }
 
         var advertisedPort = node.AdvertiseAddress is { } advertised ? GossipPorts.PortOf(advertised) : 0;
         var port = advertisedPort == 0 && node.BindAddress is { } bind ? GossipPorts.PortOf(bind) : advertisedPort;
         if (port != 0 && !IsPublished(port))
         {
-            yield return FormattableString.Invariant($"{option} has the port {port}, which the test does not publish. {UseWithPorts}");
+            yield return FormattableString.Invariant($"InitialNodes has the port {port}, which the test does not publish. {UseWithPorts}");
         }
     }
 
@@ -78,13 +78,7 @@ internal sealed class TestSiloCheck(IOptions<GossipClusteringOptions> options, I
             yield break;
         }
 
-        var option = table.Founding == TableFounding.Expect ? nameof(table.Expect) : nameof(table.InitialNodes);
-        var needed = table.Founding switch
-        {
-            TableFounding.Default or TableFounding.Seeds => table.InitialNodes,
-            TableFounding.Expect => table.Expect,
-            _ => 0,
-        };
+        var needed = table.Founding is TableFounding.Default or TableFounding.Seeds ? table.InitialNodes : 0;
         if (needed == nodes && !table.Votes)
         {
             yield return "Table.Votes is false, but the first table waits for all of the test's first silos. Add this silo with AddSiloAsync, "
@@ -94,7 +88,7 @@ internal sealed class TestSiloCheck(IOptions<GossipClusteringOptions> options, I
         if (needed > nodes)
         {
             yield return FormattableString.Invariant(
-                $"Table.{option} is {needed}, but the test starts only {nodes} containers. Add silos, or move that setting to the section Gossip.");
+                $"Table.InitialNodes is {needed}, but the test starts only {nodes} containers. Add silos, or move that setting to the section Gossip.");
         }
     }
 

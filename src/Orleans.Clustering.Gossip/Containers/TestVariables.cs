@@ -23,6 +23,9 @@ internal static class TestVariables
     /// <summary>As <see cref="Nodes"/>, but also if the test or the program sets <c>InitialNodes</c>, or another provider has the membership.</summary>
     public const string FirstSilos = "GOSSIP_TEST_FIRST_SILOS";
 
+    /// <summary>The time after which silos vote against a silo that gossip has declared dead, even if it is only paused.</summary>
+    public const string PauseLimit = "GOSSIP_TEST_PAUSE_LIMIT";
+
     public const string DataDirectory = "Gossip__Table__DataDirectory";
 
     /// <summary>Gets the values of one of these variables. There are none outside a test's container.</summary>

@@ -112,8 +112,6 @@ public static class GossipClientBuilderExtensions
             table.Votes = false;
             table.DataDirectory = null;
             table.Founding = TableFounding.Never;
-            table.Expect = 0;
-            table.ExpectOf = 0;
         }
     }
 

@@ -54,8 +54,6 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
     {
         reader.Duration(nameof(target.InitializationTimeout), value => target.InitializationTimeout = value);
         reader.Value<DeathVotes>(nameof(target.DeathVotes), DeathVotesConverter.TryParse, value => target.DeathVotes = value, DeathVotesConverter.Choices);
-        reader.Flag(nameof(target.ReportDeaths), value => target.ReportDeaths = value);
-        reader.Duration(nameof(target.ReportDeathsAfter), value => target.ReportDeathsAfter = value);
         reader.Duration(nameof(target.StopWithoutMajorityAfter), value => target.StopWithoutMajorityAfter = value);
     }
 

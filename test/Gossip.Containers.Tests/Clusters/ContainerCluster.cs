@@ -79,13 +79,12 @@ internal sealed class ContainerCluster : IAsyncDisposable
             ["Gossip__Seeds__0"] = string.Create(CultureInfo.InvariantCulture, $"{Alias}:{Port}"),
             ["Gossip__Metadata__name"] = name,
             ["Gossip__Tags__0"] = int.IsEvenInteger(index) ? EvenTag : OddTag,
-            ["Gossip__Table__Founding"] = index < _founders ? "Expect" : "Never",
+            ["Gossip__Table__Founding"] = index < _founders ? "Seeds" : "Never",
             ["Logging__LogLevel__Microsoft.AspNetCore"] = "Warning", // ten lines for each request would bury a failure
         };
         if (index < _founders)
         {
-            environment["Gossip__Table__Expect"] = string.Create(CultureInfo.InvariantCulture, $"{(_founders / 2) + 1}");
-            environment["Gossip__Table__ExpectOf"] = string.Create(CultureInfo.InvariantCulture, $"{_founders}");
+            environment["Gossip__Table__InitialNodes"] = string.Create(CultureInfo.InvariantCulture, $"{_founders}");
         }
 
         var builder = _image.Engine.Container(NodeImage.Name)

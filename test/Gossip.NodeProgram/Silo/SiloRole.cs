@@ -17,8 +17,9 @@ internal static class SiloRole
 
         builder.UseOrleans(silo =>
         {
-            silo.UseGossipClustering(options => options.ReportDeaths = true);
-            silo.AddGossipHandler<SiloNote, SiloNoteHandler>();
+            Environment.SetEnvironmentVariable("GOSSIP_TEST_PAUSE_LIMIT", "00:00:06"); // as Orleans.Gossip.Testcontainers does
+            silo.UseGossipClustering();
+            silo.AddGossipHandler<SiloNoteHandler>();
             if (builder.Configuration["IdInCode"] is { } id)
             {
                 silo.Configure<Orleans.Configuration.ClusterOptions>(options => options.ClusterId = id);

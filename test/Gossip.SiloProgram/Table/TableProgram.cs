@@ -25,6 +25,7 @@ internal static class TableProgram
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddConsole(static options => options.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Warning);
+        Environment.SetEnvironmentVariable("GOSSIP_TEST_PAUSE_LIMIT", settings.PauseLimit?.ToString());
         builder.UseOrleans(silo => silo
             .Configure<ClusterOptions>(options => options.ClusterId = options.ServiceId = settings.ClusterId)
             .Configure<SiloOptions>(options => options.SiloName = settings.Name)
@@ -35,10 +36,6 @@ internal static class TableProgram
                 options.BindAddress = settings.Address;
                 options.Table!.DataDirectory = settings.DataDirectory;
                 Array.ForEach(settings.Seeds, options.Seeds.Add);
-                if (settings.ReportDeathsAfter is { } after)
-                {
-                    options.ReportDeathsAfter = after;
-                }
             }));
         builder.Services.KeepGrainsBeside(typeof(TableProgram));
 

@@ -23,7 +23,7 @@ internal sealed record SiloSettings(string Name, string ClusterId, int SiloPort,
     /// <summary>How many of Orleans' own probes a silo may miss, or null for Orleans' default.</summary>
     public int? MissedProbes { get; init; }
 
-    public TimeSpan? ReportDeathsAfter { get; init; }
+    public TimeSpan? PauseLimit { get; init; }
 }
 
 internal enum Verb

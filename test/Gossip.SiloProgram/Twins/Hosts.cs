@@ -82,9 +82,8 @@ internal static class Hosts
     public static Way WayOf(IConfiguration configuration) => Enum.Parse<Way>(configuration[nameof(Way)]!);
 
     private static void AddHandlers(ISiloBuilder silo) => silo
-        .AddGossipHandler<Greeting, GreetingHandler>()
-        .AddGossipHandler<QuickJob, JobHandler>()
-        .AddGossipHandler<HangingJob, JobHandler>();
+        .AddGossipHandler<GreetingHandler>()
+        .AddGossipHandler<JobHandler>();
 
     private static HostApplicationBuilder CreateBuilder(string[] settings)
     {

@@ -84,19 +84,6 @@ public sealed partial class ResultTypeTests
     }
 
     [Fact]
-    public void Acceptors_are_the_voters()
-    {
-        var status = (TableStatus)Sample(typeof(TableStatus), [])!;
-        foreach (var state in Enum.GetValues<TableVoterState>())
-        {
-            var voter = status.Voters[0] with { State = state };
-            var acceptor = new TableAcceptor(voter.Node, voter.Address, voter.IsDurable, Enum.Parse<TableAcceptorState>($"{state}"));
-            Assert.Equal(acceptor, Assert.Single((status with { Voters = [voter] }).Acceptors));
-            Assert.Equal(voter, Assert.Single((status with { Acceptors = [acceptor] }).Voters));
-        }
-    }
-
-    [Fact]
     public void IntelliSense_offers_no_name_with_acceptor()
     {
         var names = typeof(GossipNode).Assembly.GetExportedTypes().Where(IsOffered)

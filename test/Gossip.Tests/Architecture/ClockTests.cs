@@ -33,7 +33,7 @@ public sealed partial class ClockTests
         return Directory.GetFiles(core, "*.cs", SearchOption.AllDirectories)
             .Where(file => code.IsMatch(File.ReadAllText(file)))
             .Select(file => Path.GetRelativePath(core, file).Split(Path.DirectorySeparatorChar))
-            .Select(static folders => folders[0] == "Legacy" ? folders[1] : folders[0])
+            .Select(static folders => folders[0])
             .Where(static module => module is not ("bin" or "obj"))
             .ToHashSet(StringComparer.Ordinal);
     }

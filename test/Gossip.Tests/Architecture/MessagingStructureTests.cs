@@ -11,11 +11,11 @@ public sealed class MessagingStructureTests
 {
     private static readonly string Source = Path.Combine(RepositoryFile.Folder, "src", "Gossip");
 
-    /// <summary>The adapter for version 0.1 can be deleted by changing one file: the one that builds messaging.</summary>
+    /// <summary>The receiver for 0.12 can be deleted by changing two files: the one that builds messaging, and the one that routes packets.</summary>
     [Fact]
     public void Only_the_composition_names_the_adapter_for_the_old_protocol()
     {
-        var adapter = Files("Legacy", "Messaging", "WithoutLanes");
+        var adapter = Files("Messaging", "Rollout");
         var types = adapter.SelectMany(static file => Parse(file).DescendantNodes().OfType<BaseTypeDeclarationSyntax>())
             .Select(static type => type.Identifier.Text)
             .ToArray();
@@ -23,8 +23,8 @@ public sealed class MessagingStructureTests
 
         var composition = Assert.Single(others, static file => file.Text.Contains("new MessageReceiver(", StringComparison.Ordinal));
         Assert.Equal(
-            [composition.Name],
-            others.Where(file => types.Any(type => file.Text.Contains(type, StringComparison.Ordinal))).Select(static file => file.Name));
+            ["MessageReceiver.cs", composition.Name],
+            others.Where(file => types.Any(type => file.Text.Contains(type, StringComparison.Ordinal))).Select(static file => file.Name).Order());
     }
 
     /// <summary>Only <c>Lanes/Running</c> may block, wait, read a clock or reach the network.</summary>
@@ -52,7 +52,7 @@ public sealed class MessagingStructureTests
     public void Only_public_facades_and_generated_code_are_partial()
     {
         Assert.Empty(
-            from file in Files("Messaging").Concat(Files("Legacy"))
+            from file in Files("Messaging")
             from type in Parse(file).DescendantNodes().OfType<TypeDeclarationSyntax>()
             where type.Modifiers.Any(SyntaxKind.PartialKeyword) && !type.Modifiers.Any(SyntaxKind.PublicKeyword)
             where !type.Members.Any(static member => member.Modifiers.Any(SyntaxKind.PartialKeyword))

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Architecture;
 
 /// <summary>
 /// A module is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the modules that each module may use, and these tests
-/// compare it with the source. A type belongs to the module of its file, and <c>Legacy/Topics</c> is a part of the module <c>Topics</c>.
+/// compare it with the source. A type belongs to the module of its file.
 /// </summary>
 [Slow]
 public sealed partial class ModuleDependencyTests
@@ -135,7 +135,6 @@ public sealed partial class ModuleDependencyTests
 
     private static string ModuleOf(SyntaxTree tree) => FileOf(tree).Split('/') switch
     {
-        ["Legacy", var module, ..] => module,
         var path => path[0],
     };
 

@@ -103,6 +103,30 @@ public sealed class MixedClusterTests
         Assert.Contains(client.Id, ours.Messages.Service.ClientPeers);
     }
 
+    /// <summary>A released member then lacks the client's features, and sends to it without a lane.</summary>
+    [Fact]
+    public async Task Client_whose_first_message_was_best_effort_answers_released_members()
+    {
+        var assembly = await ReleasedSource.BuildAsync(ReleasedSource.Last);
+        await using var cluster = new LocalCluster();
+        await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, "");
+        await using var second = await ReleasedNode.StartAsync(assembly, cluster.Name, "", first.Address);
+        await using var client = await GossipNode.StartAsync(
+            Options(cluster, "", first.Address, static options => (options.Client, options.TcpOnly) = (true, true)), cancellationToken: Token);
+        client.Messages.HandleRequest<Question, Answer>(static (question, _, _) => new(new Answer(question.Text)));
+        await Awaiting.UntilAsync(() => client.View.Find(second.Id) is { IsPresent: true });
+
+        foreach (var member in new[] { second, first })
+        {
+            await client.Messages.SendAsync(Target.Node(member.Id), new Note("hello"), new SendOptions { Delivery = Delivery.BestEffort }, Token);
+            await Awaiting.UntilAsync(async () => await member.DoAsync("heard") == "hello");
+            for (var i = 0; i < 15; i++)
+            {
+                Assert.Equal($"{i}", await member.DoAsync($"ask {client.Id} {i}"));
+            }
+        }
+    }
+
     [Fact]
     public async Task Request_and_reply_keep_the_form_of_Orleans()
     {
@@ -273,7 +297,7 @@ public sealed class MixedClusterTests
     /// <summary>Of four nodes three vote, so there are voters of both kinds.</summary>
     private static async Task VoteAsync(ReleasedNode[] released, GossipNode[] ours)
     {
-        await Awaiting.UntilAsync(async () => (await ours[0].GetTableStatusAsync(Token)).Acceptors.Length == Voters);
+        await Awaiting.UntilAsync(async () => (await ours[0].GetTableStatusAsync(Token)).Voters.Length == Voters);
         Assert.Equal("True", await released[1].DoAsync("insert released"));
         Assert.True(await ours[1].Table.InsertRowAsync("ours", new byte[] { 1 }, (await ours[1].Table.ReadAllAsync(Token)).Version, cancellationToken: Token));
         Assert.Equal("ours released", await released[0].DoAsync("keys"));
@@ -309,7 +333,7 @@ public sealed class MixedClusterTests
     private static GossipOptions Options(LocalCluster cluster, string key, string seed, Action<GossipOptions> configure) => cluster.Options(options =>
     {
         options.Seeds.Add(seed);
-        options.MessageTypes.AddCodec(new Messaging.StandInForOrleans()); // so that our nodes write both forms, as silos do
+        options.MessageTypes.AddCodec(new Messaging.StandInForOrleans()); // so that our nodes write Orleans' form, as silos do
         options.MessageTypes.Register<Note>(300);
         options.MessageTypes.Register<Question>(301);
         options.MessageTypes.Register<Answer>(302);

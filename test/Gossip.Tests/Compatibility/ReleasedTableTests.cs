@@ -34,10 +34,10 @@ public sealed class ReleasedTableTests : IAsyncDisposable
             var table = await node.Table.ReadAllAsync(Token);
             Assert.Equal(stored.Version, $"{table.Version.Number} {table.Version.Etag}");
             Assert.Equal(stored.Rows, table.Rows.Select(Line));
-            await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Acceptors.All(voter => voter.State == TableAcceptorState.Serving));
+            await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Voters.All(voter => voter.State == TableVoterState.Serving));
             var status = await node.GetTableStatusAsync(Token);
             Assert.Equal(stored.Table, $"{status.Incarnation} {status.Epoch}");
-            Assert.Equal(stored.Voters, status.Acceptors.Select(voter => $"{voter.Node}"));
+            Assert.Equal(stored.Voters, status.Voters.Select(voter => $"{voter.Node}"));
         }
 
         // The table continues from there.

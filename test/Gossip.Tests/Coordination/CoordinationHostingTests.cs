@@ -30,7 +30,7 @@ public sealed class CoordinationHostingTests
         var table = await nodes[0].Table.ReadAllAsync(Token);
         Assert.Equal((version.Number + 1, 0), (table.Version.Number, table.Rows.Length));
         var status = await nodes[0].GetCoordinationStatusAsync(Token);
-        Assert.True(status is { HasQuorum: true, Acceptors.Length: CoordinationNodes.Voters, KnownVersion: null }, status?.Diagnosis);
+        Assert.True(status is { HasQuorum: true, Voters.Length: CoordinationNodes.Voters, KnownVersion: null }, status?.Diagnosis);
     }
 
     [Fact]
@@ -82,19 +82,18 @@ public sealed class CoordinationHostingTests
         await Assert.ThrowsAsync<ArgumentException>(() => nodes[0].Table.ReadRowAsync("gossip.coordination", Token));
     }
 
-    /// <summary>A node of version 0.1 removes all rows, also the one that names the register.</summary>
+    /// <summary>As after a recovery of the table from a copy that is older than the store.</summary>
     [Fact]
-    public async Task Row_of_the_register_returns_after_a_released_node_cleared_the_table()
+    public async Task Newcomers_find_the_store_although_the_table_has_lost_its_row()
     {
         await using var nodes = await CoordinationNodes.StartAsync();
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var table = nodes[0].TableOrNull!;
-        var row = CoordinationRow.Read((await table.Client.ReadHiddenRowAsync(Token))!.Value.Span)!;
 
         await table.Agreement.ChangeAsync(TableFormat.Encode(new ClearTable()), TimeSpan.FromMinutes(1), Token);
 
-        await Awaiting.UntilAsync(
-            async () => await table.Client.ReadHiddenRowAsync(Token) is { } found && CoordinationRow.Read(found.Span)!.HistoryId == row.HistoryId);
+        Assert.Null(await table.Client.ReadHiddenRowAsync(Token));
+        Assert.Equal("blue", await CoordinationNodes.GetAsync(await nodes.AddAsync(static options => options.Table = new() { Votes = false }), "color"));
         Assert.Equal("blue", await CoordinationNodes.GetAsync(await nodes.StartClientAsync(), "color"));
     }
 
@@ -112,25 +111,6 @@ public sealed class CoordinationHostingTests
         var restarted = await nodes.StartVoterAsync(0, isDurable: true);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(restarted, "color"));
         Assert.NotEqual(store, restarted.Coordination.Host!.Agreement.Setup.Acceptor.ReplicaId);
-    }
-
-    [Fact]
-    public async Task Full_small_store_leaves_table_and_locks_usable()
-    {
-        await using var nodes = await CoordinationNodes.StartAsync();
-        await nodes.AddAsync(static options => options.Features = StoreGrowthTests.Outdated);
-        await nodes.FormedAsync();
-        await Assert.ThrowsAsync<CoordinationLimitException>(async () =>
-        {
-            for (var i = 0; i <= CoordinationLimits.SmallStoreBytes / CoordinationLimits.SmallValueBytes; i++)
-            {
-                await nodes[0].Store.SetAsync($"{i}", new byte[CoordinationLimits.SmallValueBytes], cancellationToken: Token);
-            }
-        });
-
-        var version = (await nodes[1].Table.ReadAllAsync(Token)).Version;
-        Assert.True(await nodes[1].Table.InsertRowAsync("row", default, version, cancellationToken: Token));
-        await (await nodes[2].Locks.AcquireAsync("job", cancellationToken: Token)).DisposeAsync();
     }
 
     /// <summary>Some watches begin while the node stops, and read before the watches learn of it.</summary>

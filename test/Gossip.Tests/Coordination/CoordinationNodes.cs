@@ -22,7 +22,7 @@ internal static class CoordinationNodes
         foreach (var node in nodes.Nodes)
         {
             await Awaiting.UntilAsync(async () =>
-                (await node.GetTableStatusAsync(Token)).Acceptors.Count(static voter => voter is { State: TableAcceptorState.Serving, IsDurable: not null })
+                (await node.GetTableStatusAsync(Token)).Voters.Count(static voter => voter is { State: TableVoterState.Serving, IsDurable: not null })
                 == Voters);
         }
     });

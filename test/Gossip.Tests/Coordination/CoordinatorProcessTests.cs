@@ -48,7 +48,7 @@ public sealed class CoordinatorProcessTests : IAsyncDisposable
         await ProgressAsync();
 
         // It may begin with one voter.
-        await Awaiting.UntilAsync(async () => await cluster.Nodes.First().GetCoordinationStatusAsync(Token) is { Diagnosis: "", Acceptors.Length: Voters });
+        await Awaiting.UntilAsync(async () => await cluster.Nodes.First().GetCoordinationStatusAsync(Token) is { Diagnosis: "", Voters.Length: Voters });
         var victim = await CoordinatorAsync();
         _voters[victim].Signal(signal);
         await ProgressAsync();

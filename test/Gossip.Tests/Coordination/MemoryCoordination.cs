@@ -13,11 +13,6 @@ internal sealed class MemoryCoordination
 
     public CoordinationState State { get; private set; } = CoordinationState.Empty;
 
-    /// <summary>Selects the operations that the voters cannot decode, as if they had an older version.</summary>
-    public Func<CoordinationChange, bool>? IsUnknown { get; set; }
-    /// <summary>Whether the store stays small, as with a member of an older version. Otherwise the first write that needs it makes the store large.</summary>
-    public bool IsHeldSmall { get; set; }
-
     public MemoryNode AddNode() => new(this, new NodeInstance(new NodeId(new UInt128(0, ++_nodes)), 1));
 
     public CoordinationResult Apply(CoordinationChange change)
@@ -27,7 +22,7 @@ internal sealed class MemoryCoordination
         lock (_gate)
         {
             State = (CoordinationState)State.Apply(
-                IsUnknown?.Invoke(change) == true ? [] : EvictionRule.Mark(OperationFormat.Encode(change), State).Span, out var bytes);
+                EvictionRule.Mark(OperationFormat.Encode(change), State).Span, out var bytes);
             _ = OperationFormat.TryReadResult(bytes.Span, out result);
             (changed, _changed) = (_changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         }
@@ -128,12 +123,10 @@ internal sealed class MemoryNode : ICoordination
         return ValueTask.FromResult(answer with { Next = answer.Next is { } next ? next with { State = state } : null });
     }
 
-    public bool IsHeldSmall => _cluster.IsHeldSmall;
-
     public ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
     {
         var result = _cluster.Apply(write);
-        if (result is { Outcome: CoordinationOutcome.Full or CoordinationOutcome.Unsupported, Share: null } && !IsHeldSmall)
+        if (result is { Outcome: CoordinationOutcome.Full or CoordinationOutcome.Unsupported, Share: null })
         {
             _cluster.Apply(new EnlargeStore());
             result = _cluster.Apply(write);
@@ -152,8 +145,7 @@ internal sealed class MemoryNode : ICoordination
         }
     }
 
-    public Task EnlargeAsync(Func<string, CoordinationLimitException> createError, CancellationToken cancellationToken) =>
-        IsHeldSmall ? throw createError("Update the old member.") : Task.FromResult(_cluster.Apply(new EnlargeStore()));
+    public Task EnlargeAsync(CancellationToken cancellationToken) => Task.FromResult(_cluster.Apply(new EnlargeStore()));
 
     public ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken) =>
         new(_cluster.Apply(new RaiseVersion(above)).Outcome == CoordinationOutcome.Done);

@@ -77,7 +77,7 @@ public sealed class ShareTests : CoordinationStateBench
     }
 
     [Fact]
-    public void Write_is_marked_only_if_it_could_evict_an_own_entry_and_the_voters_know_the_mark()
+    public void Write_is_marked_only_if_it_could_evict_an_own_entry()
     {
         var write = OperationFormat.Encode(new WriteStore([], [Entry("cache/new", MiB, TimeSpan.FromHours(1))]));
         Apply(new EnlargeStore());
@@ -85,7 +85,6 @@ public sealed class ShareTests : CoordinationStateBench
         Assert.Equal(write, EvictionRule.Mark(write, State).ToArray());
 
         Assert.All("123", key => Put($"cache/{key}", MiB, TimeSpan.FromHours(1)));
-        Assert.Equal(write, EvictionRule.Mark(write, State, static () => false).ToArray());
         Assert.Equal(5 * MiB, ((CoordinationState)State.Apply(EvictionRule.Mark(write, State).Span, out _)).Shares.Application);
     }
 

@@ -75,19 +75,6 @@ public sealed class StoreBackupTests
     }
 
     [Fact]
-    public async Task Older_voters_take_a_backup_only_if_their_version_is_above_it()
-    {
-        _newCluster.IsUnknown = static change => change is RaiseVersion;
-        var version = _newCluster.State.Version;
-
-        await Assert.ThrowsAsync<CoordinationUnavailableException>(() => ImportAsync(File(Header(version), Block(Entry("a")))));
-        Assert.Empty(Content(_newCluster));
-
-        await ImportAsync(File(Header(version - 1), Block(Entry("a"))));
-        Assert.Single(Content(_newCluster));
-    }
-
-    [Fact]
     public async Task Prefix_selects_entries_in_the_export_and_in_the_import()
     {
         await FillAsync();
@@ -142,22 +129,6 @@ public sealed class StoreBackupTests
     }
 
     [Fact]
-    public async Task Backup_that_needs_the_larger_limits_changes_nothing_beside_an_old_member()
-    {
-        _newCluster.IsHeldSmall = true;
-        var small = Enumerable.Range(10, 40).Select(static number => Block(Entry($"b{number}", 60_000))).ToArray();
-        await ImportAsync(File([Header(), .. small]));
-
-        var value = await AssertUnchangedAsync<CoordinationLimitException>(File(Header(), Block(Entry("a")), Block(Entry("c", 65_537))));
-        var total = await AssertUnchangedAsync<CoordinationLimitException>(
-            File([Header(), .. Enumerable.Range(0, 10).Select(static number => Block(Entry($"a{number}", 60_000)))]));
-        await ImportAsync(File([Header(version: 1000), .. small])); // replaced entries do not count twice
-
-        Assert.Equal((65_536, 2_883_584), (value.Limit, total.Limit));
-        Assert.EndsWith("Update the old member.", total.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     [Long(IsPatient = true)]
     public async Task Full_store_is_restored_and_one_more_entry_is_refused()
     {
@@ -175,23 +146,6 @@ public sealed class StoreBackupTests
 
         Assert.Equal(_oldCluster.State.Store.Bytes, _newCluster.State.Store.Bytes);
         Assert.Contains("share 'application'", error.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Import_that_fits_only_after_its_last_entry_is_refused_at_once()
-    {
-        _newCluster.IsHeldSmall = true;
-        const int Count = 30, Size = 60_000;
-        for (var i = 0; i < Count; i++)
-        {
-            await _new.Store.SetAsync($"z/{i}", new byte[Size], Token);
-            await _old.Store.CommitAsync(changes => changes.Set($"a/{i}", new byte[Size]).Set($"z/{i}", "small"), Token);
-        }
-
-        var (file, before) = (await ExportAsync(), _newCluster.State);
-
-        await Assert.ThrowsAsync<CoordinationLimitException>(() => ImportAsync(file, new() { Overwrite = true }));
-        Assert.Same(before, _newCluster.State);
     }
 
     [Fact]

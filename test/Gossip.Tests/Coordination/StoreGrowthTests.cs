@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Gossip.Coordination;
-using Gossip.Engine;
 using Gossip.Hosting;
 using Gossip.Testing;
 using Gossip.Tests.Security;
@@ -15,8 +14,6 @@ namespace Gossip.Tests.Coordination;
 [Virtual]
 public sealed class StoreGrowthTests
 {
-    internal const NodeFeatures Outdated = NodeFeatures.All & ~NodeFeatures.LargeStore;
-
     private const int MiB = 1024 * 1024;
     private const int Small = CoordinationLimits.SmallValueBytes;
     private const string Enlarged = "limits are now 1 MiB per value";
@@ -71,77 +68,6 @@ public sealed class StoreGrowthTests
     }
 
     [Fact]
-    public async Task Outdated_member_keeps_the_old_limits_and_is_named()
-    {
-        await using var cluster = await MemoryNodes.StartAsync("a");
-        await AddOutdatedAsync(cluster, "old", static options => options.Table = null);
-
-        var value = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "large", Small + 1));
-        var full = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "small", Small, count: 44));
-        var health = await CheckAsync(cluster, "a");
-
-        Assert.Equal((Small + 1, Small, 2_883_584), (value.Size, value.Limit, full.Limit));
-        Assert.True(full.Size > full.Limit);
-        Assert.Equal(HealthStatus.Degraded, health.Status);
-        Assert.Contains("share 'entries' is 97 % full", health.Description, StringComparison.Ordinal);
-        Assert.All(
-            [value.Message, full.Message, health.Description],
-            static text => Assert.Contains("Upgrade the library on old at ", text, StringComparison.Ordinal));
-
-        await cluster.StopAsync("old");
-        await UsageAsync(cluster, "a", static usage => usage.Warning == "");
-        await WriteAsync(cluster, "a", "large", MiB);
-    }
-
-    [Fact]
-    public async Task Outdated_client_of_a_voter_keeps_the_store_small()
-    {
-        await using var cluster = await MemoryNodes.StartAsync("a");
-        await cluster.AddAsync("writer", static options => options.Client = true, Token);
-        await cluster.AddAsync("old", static options => (options.Client, options.Features) = (true, Outdated), Token);
-        await WriteAsync(cluster, "old", "small", 1);
-        await UsageAsync(cluster, "writer", static usage => !usage.OutdatedNodes.IsEmpty);
-
-        var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "writer", "large", Small + 1));
-
-        Assert.Contains($"the client {cluster.IdOf("old")}", error.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Outdated_voter_keeps_the_store_small_while_it_is_dead()
-    {
-        await using var cluster = await MemoryNodes.StartAsync(
-            ["a", "b", "old"], static options => options.Features = options.NodeId == "old" ? Outdated : NodeFeatures.All, cancellationToken: Token);
-        await WriteAsync(cluster, "a", "small", 1);
-        await cluster.UntilAsync(() => cluster["a"].Coordination.Host!.Agreement.Voters?.Acceptors.Length == 3, cancellationToken: Token);
-        cluster.Cut("old");
-        await cluster.UntilAsync(() => cluster["a"].View.Find(cluster.IdOf("old"))!.State == MemberState.Dead, cancellationToken: Token);
-
-        var error = await Assert.ThrowsAsync<CoordinationLimitException>(() => WriteAsync(cluster, "a", "large", Small + 1));
-
-        Assert.Contains("Upgrade the library on old at ", error.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Outdated_members_get_no_vote_on_a_large_store_and_are_reported()
-    {
-        using var log = new LogLines();
-        await using var cluster = await MemoryNodes.StartAsync(["a"], null, log, Token);
-        await WriteAsync(cluster, "a", "large", Small + 1);
-
-        await AddOutdatedAsync(cluster, "old1");
-        await AddOutdatedAsync(cluster, "old2");
-        await cluster.UntilAsync(() => cluster["a"].TableOrNull!.Agreement.Voters!.Acceptors.Length == 3, cancellationToken: Token);
-        await cluster.UntilAsync(() => cluster.Nodes.Values.All(static node => node.Coordination.Host is not null), cancellationToken: Token);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Token);
-
-        Assert.Equal([cluster.IdOf("a")], cluster["a"].Coordination.Host!.Agreement.Voters!.Acceptors.Select(static voter => voter.Node));
-        Assert.Contains("cannot read it or vote on it. Upgrade the library on old", (await CheckAsync(cluster, "a")).Description, StringComparison.Ordinal);
-        await cluster.UntilAsync(() => log.Count("cannot read it or vote on it") > 0, cancellationToken: Token);
-        await WriteAsync(cluster, "a", "larger", MiB);
-    }
-
-    [Fact]
     public async Task Lock_that_meets_a_full_store_makes_it_large()
     {
         await using var cluster = await MemoryNodes.StartAsync("a");
@@ -183,12 +109,6 @@ public sealed class StoreGrowthTests
         }
 
         Assert.Equal(2, Measure(cluster["measured-voter"], "gossip.store.evictions", share: null));
-    }
-
-    private static async Task AddOutdatedAsync(GossipTestCluster cluster, string name, Action<GossipOptions>? configure = null)
-    {
-        await cluster.AddAsync(name, configure + (static options => options.Features = Outdated), Token);
-        await cluster.UntilAsync(() => cluster["a"].View.Find(cluster.IdOf(name)) is not null, cancellationToken: Token);
     }
 
     private static async Task WriteAsync(GossipTestCluster cluster, string node, string prefix, int size, int count = 1)

@@ -153,7 +153,7 @@ public sealed class GossipConfigurationTests
     [InlineData("Profile", "Fast", "Lan, Local, Wan")]
     [InlineData("Profile", "Lan,Wan", "one of Lan, Local, Wan")]
     [InlineData("Profile", "3", "one of Lan, Local, Wan")]
-    [InlineData("Table:Founding", "Expect,Single", "one of")]
+    [InlineData("Table:Founding", "Seeds,Single", "one of")]
     [InlineData("Table:Founding", "-1", "one of")]
     [InlineData("Table:VersionFloor", "None, Clock", "one of")]
     [InlineData("Tls:RevocationMode", "NoCheck,Online", "one of")]
@@ -261,14 +261,6 @@ public sealed class GossipConfigurationTests
     [InlineData("%APPDATA%\\table", "'%APPDATA%'")]
     public void Data_directory_with_shell_syntax_is_refused(string path, string sign) =>
         Assert.Contains(sign, Assert.Single(GossipOptionsValidator.Check(Read(("Table:DataDirectory", path)))), StringComparison.Ordinal);
-
-    [Theory]
-    [InlineData("10.0.0.0", "10.0.0.0/8")]
-    [InlineData("192.168", "192.168.0.0/16")]
-    [InlineData("10.1.2.0", "10.1.2.0/24")]
-    [InlineData("fd00::", "fd00::/16")]
-    public void Network_without_a_prefix_length_is_refused_with_advice(string network, string advice) =>
-        Assert.Contains($"Write {advice}", Assert.Single(GossipOptionsValidator.Check(Read(("AllowedNetworks", network)))), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(16)]

@@ -45,7 +45,7 @@ public sealed class GossipHealthCheckTests : IAsyncDisposable
 
         // A read without the last node needs the vote of the first one, so the first one has the table on its disk.
         await Awaiting.UntilAsync(async () => (await Task.WhenAll(_cluster.Nodes.Select(static node => node.GetTableStatusAsync(Token)))).All(
-            static status => status is { IsVoter: true, Acceptors.Length: Nodes }));
+            static status => status is { IsVoter: true, Voters.Length: Nodes }));
         await _cluster.KillAsync(_cluster[^1]);
         await _cluster[0].Table.ReadAllAsync(Token);
 

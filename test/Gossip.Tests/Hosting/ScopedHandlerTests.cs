@@ -20,8 +20,8 @@ public sealed class ScopedHandlerTests
         using var host = Build(cluster.Options(), services => services
             .AddSingleton(uses)
             .AddScoped<Resource>()
-            .AddGossipHandler<Order, OrderHandler>(new HandlerOptions { MaxConcurrency = 1 })
-            .AddGossipRequestHandler<Order, Receipt, ReceiptHandler>());
+            .AddGossipHandler<OrderHandler>(new HandlerOptions { MaxConcurrency = 1 })
+            .AddGossipHandler<ReceiptHandler>());
         await host.StartAsync(Token);
         var server = host.Services.GetRequiredService<GossipNode>();
         var options = cluster.Options();
@@ -48,7 +48,7 @@ public sealed class ScopedHandlerTests
     public async Task Message_type_that_cannot_be_serialized_stops_the_start()
     {
         await using var cluster = new LocalCluster();
-        using var host = Build(cluster.Options(), static services => services.AddGossipHandler<Stack<int>, StackHandler>());
+        using var host = Build(cluster.Options(), static services => services.AddGossipHandler<StackHandler>());
         var error = await Assert.ThrowsAsync<MessageTypeException>(() => host.StartAsync(Token));
         Assert.Contains("Stack", error.Message, StringComparison.Ordinal);
     }

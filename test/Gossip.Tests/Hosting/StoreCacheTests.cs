@@ -127,12 +127,9 @@ public sealed class StoreCacheTests
         Assert.Empty(_cluster.State.List(""));
     }
 
-    [Theory]
-    [InlineData(false, ShareSizes.CacheBytes)]
-    [InlineData(true, CoordinationLimits.SmallStoreBytes * 8 / 10)]
-    public async Task Full_cache_evicts_its_oldest_entries(bool isHeldSmall, int limit)
+    [Fact]
+    public async Task Full_cache_evicts_its_oldest_entries()
     {
-        _cluster.IsHeldSmall = isHeldSmall;
         var store = new MemoryUser(_cluster).Store;
         var cache = new StoreCache(store, new TestClock());
         await store.SetAsync("cache/own", "no expiry", Token);
@@ -143,18 +140,16 @@ public sealed class StoreCacheTests
         }
 
         var kept = _cluster.State.List("cache/").Where(static entry => entry.Key != "cache/own").Select(static entry => entry.Key).ToHashSet();
-        Assert.InRange(_cluster.State.Shares.Cache, limit * 8 / 10, limit);
+        Assert.InRange(_cluster.State.Shares.Cache, ShareSizes.CacheBytes * 8 / 10, ShareSizes.CacheBytes);
         Assert.Equal(Enumerable.Range(600 - kept.Count, kept.Count).Select(static i => $"cache/{i}").ToHashSet(), kept);
         Assert.Equal("no expiry", await store.GetAsync<string>("cache/own", Token));
     }
 
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(false, 120)] // more than the cache holds
-    [InlineData(true, 10)]
-    public async Task Full_cache_spares_the_applications_entries_with_its_prefix(bool isHeldSmall, int count)
+    [InlineData(1)]
+    [InlineData(120)] // more than the cache holds
+    public async Task Full_cache_spares_the_applications_entries_with_its_prefix(int count)
     {
-        _cluster.IsHeldSmall = isHeldSmall;
         var store = new MemoryUser(_cluster).Store;
         var cache = new StoreCache(store, new TestClock());
         for (var i = 0; i < count; i++)
@@ -172,18 +167,6 @@ public sealed class StoreCacheTests
         Assert.InRange(_cluster.State.Shares.Application, count * 50_000, count * 51_000);
         Assert.Null(await cache.GetAsync("0", Token));
         Assert.NotNull(await cache.GetAsync("80", Token));
-    }
-
-    [Fact]
-    public async Task Value_that_a_small_store_refuses_evicts_nothing()
-    {
-        _cluster.IsHeldSmall = true;
-        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
-        await cache.SetAsync("session", [1], new(), Token);
-
-        await Assert.ThrowsAsync<CoordinationLimitException>(() => cache.SetAsync("large", new byte[2_500_000], new(), Token));
-
-        Assert.Equal([1], await cache.GetAsync("session", Token));
     }
 
     [Fact]

@@ -4,9 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
-/// <summary>
-/// The delivery guarantees under random network faults. The first two seeds have nodes without lanes, which send through <c>LegacySender</c>.
-/// </summary>
+/// <summary>The delivery guarantees under random network faults.</summary>
 [Virtual]
 public class DeliveryPropertyTests
 {
@@ -15,14 +13,14 @@ public class DeliveryPropertyTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(3, 6)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public async Task Reliable_messages_are_handled_at_most_once_and_results_are_true(int seed)
     {
         var random = new Random(seed);
-        var cluster = MessagingCluster.Of(3, seed, hasLanes: seed > 2);
+        var cluster = MessagingCluster.Of(3, seed);
         cluster.Network.Faults = RandomFaults(random, worst: 0.9);
         var handled = new ConcurrentDictionary<(NodeId, int), int>();
         Handle(cluster, handled);
@@ -57,7 +55,7 @@ public class DeliveryPropertyTests
     [MemberData(nameof(Seeds))]
     public async Task Retries_deliver_each_message_once_on_a_lossy_network(int seed)
     {
-        var cluster = MessagingCluster.Of(2, seed, hasLanes: seed > 2);
+        var cluster = MessagingCluster.Of(2, seed);
         cluster.Network.Faults = new Faults { Drop = 0.3, Duplicate = 0.3, Reorder = 0.3, Fail = 0.2, Full = 0.2 };
         var handled = new ConcurrentDictionary<(NodeId, int), int>();
         Handle(cluster, handled);
@@ -81,7 +79,7 @@ public class DeliveryPropertyTests
     public async Task Best_effort_messages_and_requests_are_handled_at_most_once(int seed)
     {
         var random = new Random(seed);
-        var cluster = MessagingCluster.Of(2, seed, hasLanes: seed > 2);
+        var cluster = MessagingCluster.Of(2, seed);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Faults = RandomFaults(random, worst: 0.5);
         var handled = new ConcurrentDictionary<(NodeId, int), int>();

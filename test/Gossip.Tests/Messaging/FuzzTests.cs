@@ -65,7 +65,7 @@ public class FuzzTests
             buffer[..(start
                 + DataPacket.AppendAnswer(buffer.AsSpan(start), MessageKind.Receipt, address, new Answer(SendOutcome.Refused, "why"), count: 300))]);
         packets.Add(buffer[..DataPacket.WriteAnswer(buffer, header, MessageKind.Reply, address, new Answer(SendOutcome.Failed, "why", "type"))]);
-        packets.Add(buffer[..DataPacket.WriteCancel(buffer, header, address)]);
+        packets.Add(buffer[..CancelPacket.Write(buffer, header, address)]);
         var packer = new DatagramPacker(a, b.Self);
         Assert.True(
             packer.TryAdd(new LaneMessage(MessageMode.BestEffort, MessagingCluster.Type, MessagePayload.FromText("hello"), MessageLimits.DefaultTimeout)));

@@ -29,15 +29,15 @@ internal sealed class MessagingCluster
     public List<TestNode> Nodes { get; } = [];
 
     /// <summary>The features of the nodes that are added.</summary>
-    public NodeFeatures Features { get; init; } = NodeFeatures.ReceiptRows | NodeFeatures.InterestChanges | NodeFeatures.Lanes;
+    public NodeFeatures Features { get; init; } = NodeFeatures.All;
 
     /// <summary>Whether the nodes that are added have the defaults of a silo.</summary>
     public bool HasOrleans { get; set; }
 
-    /// <summary>Creates some nodes. Without lanes they send as version 0.1 does.</summary>
-    public static MessagingCluster Of(int count, int seed = 1, MessagingOptions? options = null, bool hasLanes = true)
+    /// <summary>Creates some nodes.</summary>
+    public static MessagingCluster Of(int count, int seed = 1, MessagingOptions? options = null)
     {
-        var cluster = hasLanes ? new MessagingCluster(seed) : new MessagingCluster(seed) { Features = NodeFeatures.ReceiptRows };
+        var cluster = new MessagingCluster(seed);
         for (var i = 0; i < count; i++)
         {
             cluster.Add([], options);

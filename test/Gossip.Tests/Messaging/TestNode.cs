@@ -212,7 +212,6 @@ internal sealed class TestNode : StubContext, ITransport, IClientLinks
         Tags = node.Tags,
         SystemMetadata = node.Facts,
         Features = FeatureNames.Of(node.Features),
-        Capabilities = new(node.Features),
         Metadata = node.Metadata,
     };
 }

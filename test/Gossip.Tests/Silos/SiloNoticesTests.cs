@@ -1,4 +1,3 @@
-using Gossip.Engine;
 using Gossip.Silos;
 using Gossip.Tests.Engine;
 using Gossip.Tests.Messaging;
@@ -17,7 +16,7 @@ public sealed class SiloNoticesTests
         var member = MessagingCluster.Of(1).Nodes[0];
         var client = TestNodes.Instance('c');
         member.Client = client;
-        member.ClientDirectory.OnSeen(client, default, polls: isContact, NodeFeatures.All);
+        member.ClientDirectory.OnSeen(client, default, polls: isContact);
         List<NodeInstance> told = [];
         var notices = new SiloNotices(member, new SiloRoster(member), member.Topics.Exchange, (to, _, _) =>
         {

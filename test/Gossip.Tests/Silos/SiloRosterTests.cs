@@ -98,11 +98,12 @@ public sealed class SiloRosterTests
     }
 
     [Theory]
-    [InlineData(MemberState.Dead, MessageHostState.Dead, true)]
-    [InlineData(MemberState.Dead, MessageHostState.Active, false)]
-    [InlineData(MemberState.Alive, MessageHostState.Dead, false)]
-    public void Failure_is_left_out_only_if_Orleans_confirms_a_death_from_before_the_send(MemberState atSend, MessageHostState later, bool succeeds)
+    [InlineData(MemberState.Dead, true, true)]
+    [InlineData(MemberState.Dead, false, false)]
+    [InlineData(MemberState.Alive, true, false)]
+    public void Failure_is_left_out_only_if_Orleans_confirms_a_death_from_before_the_send(MemberState atSend, bool isConfirmed, bool succeeds)
     {
+        var later = isConfirmed ? MessageHostState.Dead : MessageHostState.Active;
         TakeCopy();
         See(A with { State = atSend }, B);
         var recipient = Target.Recipient.Of(_roster.Routing, A.Id);

@@ -1,4 +1,3 @@
-using Gossip.Engine;
 using Gossip.Silos;
 using Gossip.Tests.Wire;
 using Xunit;
@@ -28,18 +27,16 @@ public sealed class SiloRuleTests
     }
 
     [Theory]
-    [InlineData("starting", null, true, "Starting")]
-    [InlineData("starting", null, false, "Serving")]
-    [InlineData("starting", false, true, "Serving")]
-    [InlineData("stopping", false, true, "Stopping")]
-    [InlineData(null, true, true, "Stopping")]
-    [InlineData(null, null, true, "")]
-    public void Signals_on_the_wire_give_the_announced_state(string? paused, bool? noticeOfStop, bool givesNotice, string expected)
+    [InlineData("starting", null, "Starting")]
+    [InlineData("starting", false, "Serving")]
+    [InlineData("stopping", false, "Stopping")]
+    [InlineData(null, true, "Stopping")]
+    [InlineData(null, null, "")]
+    public void Signals_on_the_wire_give_the_announced_state(string? paused, bool? noticeOfStop, string expected)
     {
         var member = new ClusterMember(NodeId.Derive("test", "a"))
         {
             Metadata = paused is null ? MetadataMap.Empty : new(new Dictionary<string, MetadataValue> { ["gossip.paused"] = paused }),
-            Capabilities = new(givesNotice ? NodeFeatures.All : NodeFeatures.Lanes),
         };
         var notice = noticeOfStop is { } isStopping ? new SiloNotice(member.Instance, isStopping, 0) : null;
 

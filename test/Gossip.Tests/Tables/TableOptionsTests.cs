@@ -29,10 +29,6 @@ public sealed class TableOptionsTests
         { "'[2001:DB8:0::1]' twice", (options, _) => Beyond(options, "[2001:db8::1]:11511", "[2001:DB8:0::1]") },
         { "Table.InitialNodes is 65", (_, table) => table.InitialNodes = 65 },
         { "Table.InitialNodes and Table.Founding = Single", (_, table) => (table.InitialNodes, table.Founding) = (3, TableFounding.Single) },
-        { "Table.Expect is 0", (_, table) => table.Founding = TableFounding.Expect },
-        { "more than half", (_, table) => (table.Founding, table.Expect, table.ExpectOf) = (TableFounding.Expect, 2, 4) },
-        { "at most Table.ExpectOf", (_, table) => (table.Founding, table.Expect, table.ExpectOf) = (TableFounding.Expect, 4, 3) },
-        { "Table.Expect and Table.ExpectOf have an effect only", (_, table) => (table.Expect, table.ExpectOf) = (2, 3) },
     };
 
     public static TheoryData<TableFounding, Action<GossipOptions, TableOptions>> Foundings => new()
@@ -44,12 +40,7 @@ public sealed class TableOptionsTests
         { TableFounding.Single, (options, table) => { Beyond(options); table.Founding = TableFounding.Single; } },
         { TableFounding.Never, (options, table) => { Beyond(options); table.Founding = TableFounding.Never; } },
         { TableFounding.Never, (options, table) => { Beyond(options, "gossip.example"); table.Votes = false; } },
-        {
-            TableFounding.Expect,
-            (options, table) => { Beyond(options, "gossip.example"); (table.Founding, table.Expect, table.ExpectOf) = (TableFounding.Expect, 2, 3); }
-        },
-        { TableFounding.Expect, (_, table) => (table.Founding, table.Expect, table.ExpectOf) = (TableFounding.Expect, 1, 1) },
-        { TableFounding.Expect, (options, table) => { Beyond(options, "gossip.example"); table.InitialNodes = 3; } },
+        { TableFounding.Seeds, (options, table) => { Beyond(options, "gossip.example"); table.InitialNodes = 3; } },
         { TableFounding.Never, (_, table) => (table.InitialNodes, table.Founding) = (3, TableFounding.Never) },
     };
 
@@ -89,9 +80,8 @@ public sealed class TableOptionsTests
             ["Gossip:Table:DataDirectory"] = "data",
             ["Gossip:Table:Votes"] = "false",
             ["Gossip:Table:Zone"] = "eu-1",
-            ["Gossip:Table:Founding"] = "Expect",
-            ["Gossip:Table:Expect"] = "2",
-            ["Gossip:Table:ExpectOf"] = "3",
+            ["Gossip:Table:Founding"] = "Seeds",
+            ["Gossip:Table:InitialNodes"] = "3",
             ["Gossip:Table:OperationTimeout"] = "00:00:07",
             ["Gossip:Table:LeaseTime"] = "00:00:02",
             ["Gossip:Table:VersionFloor"] = "Clock",
@@ -101,7 +91,7 @@ public sealed class TableOptionsTests
 
         var table = host.Services.GetRequiredService<IOptions<GossipOptions>>().Value.Table!;
         Assert.Equal(("data", false, "eu-1"), (table.DataDirectory, table.Votes, table.Zone));
-        Assert.Equal((TableFounding.Expect, 2, 3), (table.Founding, table.Expect, table.ExpectOf));
+        Assert.Equal((TableFounding.Seeds, 3), (table.Founding, table.InitialNodes));
         Assert.Equal((TimeSpan.FromSeconds(7), TableVersionFloor.Clock), (table.OperationTimeout, table.VersionFloor));
         Assert.Equal(TimeSpan.FromSeconds(2), table.LeaseTime);
     }

@@ -81,7 +81,7 @@ public sealed class TableTurnTests
     private static async Task<string> FindFirstVoterAsync(GossipTestCluster cluster)
     {
         var status = await cluster["a"].GetTableStatusAsync(Token);
-        return cluster.Nodes.Keys.Single(name => cluster.IdOf(name) == status.Acceptors[0].Node);
+        return cluster.Nodes.Keys.Single(name => cluster.IdOf(name) == status.Voters[0].Node);
     }
 
     /// <summary>Writes from all nodes at the same time. That must take no time, so that no turn has merely expired.</summary>

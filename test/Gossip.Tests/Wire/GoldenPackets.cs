@@ -76,8 +76,8 @@ internal static class GoldenPackets
                 packet, header, MessageKind.Reply, address, new Answer(SendOutcome.Handled, Reply: MessagePayload.FromText("end"), Parts: new PartList(7, 2))));
             yield return Cut("Lane", packet => WriteLane(packet, header));
             yield return Cut("Datagram", packet => WriteDatagram(packet, header));
-            yield return Cut("Cancel", packet => DataPacket.WriteCancel(packet, header, address));
-            var cancel = Cut("Cancel", packet => DataPacket.WriteCancel(packet, header, address)).Bytes;
+            yield return Cut("Cancel", packet => CancelPacket.Write(packet, header, address));
+            var cancel = Cut("Cancel", packet => CancelPacket.Write(packet, header, address)).Bytes;
             yield return Cut("Relay", packet => RelayFrame.Write(packet, header, MessageKind.Relay, B, cancel));
             yield return Cut("Relayed", packet => RelayFrame.Write(packet, header with { Sender = B }, MessageKind.Relayed, A, cancel));
             yield return Cut("Returned", packet => RelayFrame.Write(packet, header with { Sender = B }, MessageKind.Returned, B, cancel));

@@ -135,7 +135,7 @@ public class WireDocumentTests
             ("Envelope", Envelope.EncodeBroadcast(1, MessageTypeNumber.FromName("price"), default, default, headers: null).ToArray()),
             ("CoordinationChange", OperationFormat.Encode(new EnlargeStore { Floor = 2 })),
             ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),
-            ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), "a", SparesOwnEntries: true).Encode()),
+            ("UsageNotice", new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6), SparesOwnEntries: true).Encode()),
             ("CoordinationChange", OperationFormat.Encode(new WriteStore([], []) { SparesOwnEntries = true })),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("ClientKeyRequest", WireEncoding.Encode(new ClientKeyRequest(GoldenPackets.A, new byte[1]), ClientKeyRequest.Write)),

@@ -1,10 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using Gossip.Caching;
-using Gossip.Testing;
 using Gossip.Tests;
-using Gossip.Tests.Security;
 using Microsoft.Extensions.Caching.Distributed;
 using Xunit;
 
@@ -227,21 +224,6 @@ public sealed class ClusterCacheTests
         script.Cluster.Heal();
         await script.SettledAsync();
         Assert.Equal(0, await script.CountAsync("c", Keys));
-    }
-
-    [Fact]
-    public async Task Node_of_release_0_3_is_named_in_the_log_and_finds_no_cache_here()
-    {
-        await using var cluster = await MemoryNodes.StartAsync("new", "old");
-        using var meter = new Meter("old-cache");
-        using var log = new LogLines();
-        using var oldCache = cluster["old"].Messages.HandleRequest(CacheWire.StatusType, static (_, _) => new(MessagePayload.Empty));
-        using var node = new CacheNode(cluster["new"], new(), application: "", long.MaxValue, meter, log.CreateLogger("cache"), cluster.Time);
-
-        await cluster.UntilAsync(() => log.Lines.Any(static line => line.Contains("old runs version 0.3", StringComparison.Ordinal)), cancellationToken: Token);
-
-        await Assert.ThrowsAsync<NoHandlerException>(
-            () => cluster.RunAsync(cluster["old"].Messages.RequestAsync(cluster.IdOf("new"), CacheWire.StatusType, MessagePayload.Empty, null, Token), Token));
     }
 
     [Fact]

@@ -1,9 +1,9 @@
 namespace Gossip.World;
 
-/// <summary>Checks the times on which silos with <c>ReportDeaths</c> rely when they report a member that gossip has declared dead.</summary>
+/// <summary>Checks the times on which silos rely when they report a member that gossip has declared dead.</summary>
 internal static class Silences
 {
-    /// <summary>The default of the silos' <c>ReportDeathsAfter</c>, in seconds.</summary>
+    /// <summary>The seconds that silos give an unlisted member.</summary>
     private const double Delay = 6;
 
     private const double Step = 0.1;

@@ -41,7 +41,6 @@ public sealed class IntelliSenseTests
     }
 
     [Theory]
-    [InlineData(typeof(ISiloBuilder))]
     [InlineData(typeof(IGossipMessaging))]
     [InlineData(typeof(IGossipTopics))]
     public void Hidden_calls_name_a_shown_successor_and_cause_no_warning(Type type)
@@ -50,14 +49,6 @@ public sealed class IntelliSenseTests
         Assert.All(IntelliSense.Hidden(type), member => CheckSuperseded(type, member));
         Assert.All(IntelliSense.Shown(type), static member => Assert.DoesNotContain("Prefer", IntelliSense.Summary(member).Value, StringComparison.Ordinal));
     }
-
-    [Theory]
-    [InlineData(typeof(GossipClusteringOptions), "ReportDeaths")]
-    [InlineData(typeof(GossipClusteringOptions), "ReportDeathsAfter")]
-    [InlineData(typeof(IServiceCollection), "AddGossipHandler")]
-    [InlineData(typeof(IServiceCollection), "AddGossipRequestHandler")]
-    public void Older_member_is_hidden_and_names_a_shown_successor(Type type, string name) =>
-        CheckSuperseded(type, Assert.Single(IntelliSense.Hidden(type), member => member.Name == name));
 
     [Theory]
     [InlineData(nameof(Target.All), "M:Gossip.Target.Silos")]

@@ -125,7 +125,7 @@ public sealed class AddGossipTests
         await silo.UntilHealthAsync(HealthStatus.Healthy);
     }
 
-    private static void AddWeb(ISiloBuilder silo) => silo.AddGossip(static options => options.Tags.Add("web")).AddGossipHandler<Refresh, RefreshHandler>();
+    private static void AddWeb(ISiloBuilder silo) => silo.AddGossip(static options => options.Tags.Add("web")).AddGossipHandler<RefreshHandler>();
 
     private static async Task<SendOutcome[]> SendAsync(IHost host)
     {

@@ -16,7 +16,7 @@ public sealed class BesideDefaultsTests
     [InlineData("add redis", false, false)]
     [InlineData("redis tags", false, false)]
     [InlineData("tags redis", false, false)]
-    [InlineData("tags redis seed", false, true)]
+    [InlineData("tags redis seed", false, false)]
     [InlineData("tags redis seed add", false, false)]
     [InlineData("redis tags seed add", false, false)]
     [InlineData("redis add tags seed", false, false)]
@@ -64,18 +64,6 @@ public sealed class BesideDefaultsTests
         }));
 
         Assert.Equal((bind, advertised), (OptionsOf(host).BindAddress, OptionsOf(host).AdvertiseAddress));
-    }
-
-    [Fact]
-    public void Heartbeats_suit_both_tables_while_the_calls_leave_the_table_open()
-    {
-        using var host = Build(static silo => silo.UseRedisClustering("unused").UseGossipTagsAsSiloMetadata("gpu")
-            .Configure<GossipOptions>(static options => options.Seeds.Add("127.0.0.1:11511")));
-
-        var times = host.Get<IOptions<ClusterMembershipOptions>>().Value;
-
-        Assert.Equal(TimeSpan.FromSeconds(10), times.IAmAliveTablePublishTimeout);
-        Assert.Equal(TimeSpan.FromSeconds(90), times.IAmAliveTablePublishTimeout * times.NumMissedTableIAmAliveLimit);
     }
 
     [Fact]

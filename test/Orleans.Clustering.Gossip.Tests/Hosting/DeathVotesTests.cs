@@ -43,8 +43,6 @@ public sealed class DeathVotesTests : IDisposable
         {
             ["InitializationTimeout"] = "00:01:00",
             ["DeathVotes"] = "None",
-            ["ReportDeaths"] = "False",
-            ["ReportDeathsAfter"] = "00:00:09",
             ["StopWithoutMajorityAfter"] = "00:00:02",
         };
 
@@ -67,13 +65,13 @@ public sealed class DeathVotesTests : IDisposable
         Assert.Contains("Gossip:DeathVotes?", Assert.Single(_warnings.Lines), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Setting_overrides_the_older_options()
-    {
-        Assert.False(Read("ReportDeaths=false").MayReportSilence);
-        Assert.True(Read("ReportDeaths=false", "DeathVotes=15s").MayReportSilence);
-        Assert.Null(Read("ReportDeaths=true", "DeathVotes=OnProof").ConfiguredReportDeaths);
-    }
+    [Theory]
+    [InlineData("ReportDeaths=false", "Gossip:ReportDeaths was removed in version 0.13. Use DeathVotes")]
+    [InlineData("ReportDeathsAfter=6s", "Gossip:ReportDeathsAfter was removed")]
+    [InlineData("Table:Expect=2", "Gossip:Table:Expect was removed")]
+    [InlineData("Table:ExpectOf=3", "set InitialNodes")]
+    public void Removed_option_fails_the_start_with_its_upgrade_step(string setting, string expected) =>
+        Assert.Contains(expected, Assert.ThrowsAny<Exception>(() => Read(setting)).Message, StringComparison.Ordinal);
 
     public void Dispose() => _warnings.Dispose();
 

@@ -128,7 +128,6 @@ public sealed class GossipClusteringOptionsTests
     [InlineData("port of Orleans' SiloPort", "BindAddress", "0.0.0.0:11111")]
     [InlineData("InitializationTimeout is 00:10:00", "InitializationTimeout", "00:10:00")]
     [InlineData("DeathVotes is 00:00:00", "DeathVotes", "0s")]
-    [InlineData("ReportDeathsAfter is -00:00:01", "ReportDeathsAfter", "-00:00:01")]
     [InlineData("choose at most 00:00:03", "StopWithoutMajorityAfter", "00:00:04")]
     [InlineData("choose at least 00:00:01", "StopWithoutMajorityAfter", "00:00:00.5")]
     [InlineData("the silo's ClusterId is 'orders'", "ClusterName", "other")]

@@ -32,12 +32,11 @@ public sealed class GossipProviderBuilderTests
     {
         var options = Read(
             ($"{Section}:InitializationTimeout", "90s"),
-            ($"{Section}:ReportDeaths", "yes"),
-            ($"{Section}:ReportDeathsAfter", "3s"),
+            ($"{Section}:DeathVotes", "3s"),
             ($"{Section}:StopWithoutMajorityAfter", "2s"),
             ($"{Section}:Table:Votes", "no"));
-        Assert.Equal((TimeSpan.FromSeconds(90), true, false), (options.InitializationTimeout, options.ReportDeaths, options.Table!.Votes));
-        Assert.Equal((TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(2)), (options.ReportDeathsAfter, options.StopWithoutMajorityAfter));
+        Assert.Equal((TimeSpan.FromSeconds(90), false), (options.InitializationTimeout, options.Table!.Votes));
+        Assert.Equal((TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(2)), (options.DeathVotes!.Value.Silence!.Value, options.StopWithoutMajorityAfter));
     }
 
     [Theory]

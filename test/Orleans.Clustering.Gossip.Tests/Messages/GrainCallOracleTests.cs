@@ -108,6 +108,7 @@ public sealed class GrainCallOracleTests
         var silo = await cluster.AddAsync(static options => options.MessageTypes.AddCodec(new OrleansCodec(ValueNode.OrleansServices)));
         var worker = await cluster.AddAsync();
         silo.Messages.HandleRequest<string, Circle>(static (color, _, _) => new(new Circle(color, 2)));
+        silo.Messages.HandleRequest<int, Carrying<object>>(static (count, _, _) => new(new Carrying<object>(count)));
         worker.Messages.Handle<Circle>(static (_, _, _) => default);
         await cluster.FormedAsync();
 
@@ -115,6 +116,7 @@ public sealed class GrainCallOracleTests
         var result = await silo.Messages.SendAsync(Target.Node(worker.Id), reply, cancellationToken: Token);
 
         Assert.Equal(new Circle("red", 2), reply);
+        Assert.Equal(7L, (await worker.Messages.RequestAsync<int, Carrying<object>>(silo.Id, 7, cancellationToken: Token)).Value);
         Assert.Contains(
             $"options.MessageTypes.Register<Circle>(MessageTypeNumber.FromName(\"{typeof(Circle).FullName}\"), MessagePackCodec.Default);",
             Assert.Single(result.Targets).Error,

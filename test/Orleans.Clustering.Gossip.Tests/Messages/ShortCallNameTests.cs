@@ -33,7 +33,6 @@ public sealed class ShortCallNameTests
         {
             static class Extensions
             {
-                public static void AddGossipHandler<T, THandler>(this IClientBuilder client, HandlerOptions? options = null) { }
                 public static void RequestAsync<T>(this IGossipMessaging messages, NodeId to, IRequest<T> request) { }
             }
         }
@@ -50,9 +49,6 @@ public sealed class ShortCallNameTests
     [InlineData("messages.RequestEachAsync<Old, string>(target, default!, token)", "GossipMessagingExtensions.RequestEachAsync`2")]
     [InlineData("messages.RequestAsync(default, new Old())", "Extensions.RequestAsync`1")]
     [InlineData("messages.HandleRequest<Ask, string>((_, _, _) => default, null)", "IGossipMessaging.HandleRequest`2")]
-    [InlineData("silo.AddGossipHandler<Old, Desk>(null)", "GossipHandlerSiloBuilderExtensions.AddGossipHandler`2")]
-    [InlineData("silo.ConfigureServices(all => all.AddGossipHandler<Old, Desk>(default))", "GossipHandlerServiceCollectionExtensions.AddGossipHandler`2")]
-    [InlineData("client.AddGossipHandler<Old, Desk>(new())", "Extensions.AddGossipHandler`2")]
     public void Released_call_keeps_its_method(string call, string method) => Assert.Equal(method, MethodOf(call));
 
     [Theory]

@@ -21,7 +21,7 @@ public sealed class SiloMessageTests
         var heard = Channel.CreateUnbounded<string>();
         await using var cluster = await SiloCluster.StartAsync(
             3,
-            silo => silo.AddGossipHandler<Carrying<IEchoGrain>, CallingHandler>().Services.AddSingleton(heard),
+            silo => silo.AddGossipHandler<CallingHandler>().Services.AddSingleton(heard),
             static options => options.Tags.Add("web"),
             static client => client.Configure<GossipClusteringOptions>(static options => options.Tags.Add("web")));
         var nodes = cluster.Test.Silos.Select(cluster.Service<GossipNode>).Append(cluster.Client.ServiceProvider.GetRequiredService<GossipNode>()).ToArray();

@@ -121,7 +121,7 @@ public sealed class SiloShortCallTests
 
     // A repeated registration must not run the handler again.
     private void AddDesk(ISiloBuilder silo) =>
-        silo.AddGossipHandler<Desk>().AddGossipHandler<Desk>().AddGossipHandler<Note, Desk>().Services.AddSingleton(_heard);
+        silo.AddGossipHandler<Desk>().AddGossipHandler<Desk>().AddGossipHandler<Desk>().Services.AddSingleton(_heard);
 
     private Task<SiloCluster> StartAsync() =>
         SiloCluster.StartAsync(2, AddDesk, configureClient: client => client.AddGossipHandler<Desk>().Services.AddSingleton(_heard));

@@ -23,7 +23,7 @@ public sealed class SiloTargetTests
         Gate? warmUp = null, startup = null, stop = null;
         await using var cluster = await SiloCluster.StartAsync(
             2,
-            silo => silo.AddGossipHandler<Paid, Recorder<Paid>>().AddGossipSubscriber<Paid, Recorder<Paid>>("paid")
+            silo => silo.AddGossipHandler<Recorder<Paid>>().AddGossipSubscriber<Paid, Recorder<Paid>>("paid")
                 .AddStartupTask((_, _) => warmUp?.PassAsync() ?? Task.CompletedTask, ServiceLifecycleStage.ApplicationServices)
                 .AddStartupTask((_, _) => startup?.PassAsync() ?? Task.CompletedTask)
                 .Services.AddSingleton(new ConcurrentQueue<string>()).AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new SlowStop(stop)),
@@ -64,7 +64,7 @@ public sealed class SiloTargetTests
     {
         await using var cluster = await SiloCluster.StartAloneAsync(static silo => silo
             .Configure<ClusterMembershipOptions>(static options => options.NumMissedProbesLimit = 1000)
-            .AddGossipHandler<Paid, Recorder<Paid>>().Services.AddSingleton(new ConcurrentQueue<string>()));
+            .AddGossipHandler<Recorder<Paid>>().Services.AddSingleton(new ConcurrentQueue<string>()));
         var table = cluster.Service<IMembershipTable>(cluster.Test.Silos[0]);
         var unseen = SiloAddress.New(System.Net.IPAddress.Loopback, Samples.FreePorts.Find(1)[0], 1);
         var row = new MembershipEntry { SiloAddress = unseen, Status = SiloStatus.Active, SiloName = "unseen", HostName = "here", StartTime = DateTime.UtcNow };
@@ -92,7 +92,7 @@ public sealed class SiloTargetTests
         ConcurrentQueue<string> heard = [];
         await using var cluster = await SiloCluster.StartAloneAsync(
             silo => silo.Configure<SiloMessagingOptions>(static options => options.ResponseTimeout = TimeSpan.FromSeconds(50))
-                .AddGossipHandler<Paid, Recorder<Paid>>().AddGossipHandler<Paid, Recorder<Paid>>().AddGossipHandler<Paid, Picky>().Services.AddSingleton(heard),
+                .AddGossipHandler<Recorder<Paid>>().AddGossipHandler<Recorder<Paid>>().AddGossipHandler<Picky>().Services.AddSingleton(heard),
             static client => client.Configure<ClientMessagingOptions>(static options => options.ResponseTimeout = TimeSpan.FromSeconds(40)));
         var (silo, client) = (cluster.Service<GossipNode>(cluster.Test.Silos[0]), cluster.Client.ServiceProvider.GetRequiredService<GossipNode>());
         List<double> timeouts = [];

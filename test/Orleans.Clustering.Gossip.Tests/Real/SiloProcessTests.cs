@@ -52,12 +52,12 @@ public sealed class SiloProcessTests
     {
         Skipping.Unless(!OperatingSystem.IsWindows(), "Windows has no SIGSTOP.");
         await using var cluster = await ProcessCluster.StartAsync(
-            Silos, configure: static settings => settings with { MissedProbes = int.MaxValue, ReportDeathsAfter = TimeSpan.FromSeconds(6) });
+            Silos, configure: static settings => settings with { MissedProbes = int.MaxValue, PauseLimit = TimeSpan.FromSeconds(6) });
         var victim = await FindAsync(cluster, Role.InCharge);
         var address = (await victim.ReportAsync(Token)).Silo;
 
         victim.Process.Signal("STOP");
-        await Task.Delay(TimeSpan.FromSeconds(5), Token); // less than ReportDeathsAfter
+        await Task.Delay(TimeSpan.FromSeconds(5), Token); // less than PauseLimit
         victim.Process.Signal("CONT");
         await cluster.AwaitAsync(static report => report is { Active: Silos, Acceptors: Seats, Diagnosis: "" });
 

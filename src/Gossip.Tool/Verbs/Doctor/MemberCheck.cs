@@ -89,7 +89,7 @@ internal static class MemberCheck
         var subject = Subject(answer.Member);
         if (answer.Activity?.Time is not { } time)
         {
-            return new(subject, Verdict.Note, "It did not report its time. It may be overloaded, or have an older version of the library.");
+            return new(subject, Verdict.Note, "It did not report its time. It may be overloaded.");
         }
 
         var isBehind = time < answer.Before;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using Gossip.Coordination;
 using Gossip.Messaging;
@@ -42,8 +41,7 @@ public sealed class StoreEntry
     public long Version { get; }
 
     /// <summary>Creates an entry that reads its value with a node's types and codecs, for a library that carries entries between processes.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static StoreEntry Create(string key, MessagePayload value, long version, MessageTypeRegistry types) =>
+    internal static StoreEntry Create(string key, MessagePayload value, long version, MessageTypeRegistry types) =>
         new(key, value.Bundle is { } bundle ? new(bundle) : StoredBundle.Open(value.Kind, value.Encoded), version, types);
 
     /// <summary>Reads the value as text. This also works for a number that <see cref="GossipStore.IncrementAsync"/> wrote.</summary>

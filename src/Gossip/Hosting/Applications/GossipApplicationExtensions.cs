@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip;
 using Gossip.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -9,8 +8,7 @@ using Microsoft.Extensions.Options;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Registers libraries that keep a part of an application in the cluster.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GossipApplicationExtensions
+internal static class GossipApplicationExtensions
 {
     /// <summary>
     /// Adds a gossip node for a part that <see cref="GossipOptions.ApplicationName"/> keeps apart. The node warns if different applications share the part
@@ -20,7 +18,6 @@ public static class GossipApplicationExtensions
     /// <param name="part">The name of the part: <c>cache</c>, <c>hubs</c> or <c>keys</c>.</param>
     /// <param name="needsMember">Whether <see cref="GossipOptions.Client"/> is refused, and an Orleans client becomes a member that never votes.</param>
     /// <returns>The service collection.</returns>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static IServiceCollection AddGossipApplication(this IServiceCollection services, string part, bool needsMember)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(part);
@@ -48,8 +45,8 @@ public static class GossipApplicationExtensions
     /// <param name="name">The path of the section.</param>
     /// <param name="read">Reads every option. A key that it does not ask for is unknown.</param>
     /// <returns>The options builder.</returns>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static OptionsBuilder<TOptions> BindGossipSection<TOptions>(this OptionsBuilder<TOptions> builder, string name, Action<GossipSection, TOptions> read)
+    internal static OptionsBuilder<TOptions> BindGossipSection<TOptions>(
+        this OptionsBuilder<TOptions> builder, string name, Action<GossipSection, TOptions> read)
         where TOptions : class
     {
         ArgumentNullException.ThrowIfNull(builder);

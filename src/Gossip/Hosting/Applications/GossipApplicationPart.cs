@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip;
 
 /// <summary>A part that was added with <c>AddGossipApplication</c>. The container has one instance for each call.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipApplicationPart
+internal sealed class GossipApplicationPart
 {
     internal GossipApplicationPart(string name, bool needsMember) => (Name, MetadataKey, NeedsMember) = (name, $"gossip.unnamed.{name}", needsMember);
 

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Gossip.Hosting;
 
 namespace Gossip;
 
 /// <summary>A library's configuration section, with the formats of the section <c>Gossip</c>. Invalid values are reported together after the reading.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipSection
+internal sealed class GossipSection
 {
     private readonly OptionSection _section;
 

@@ -56,7 +56,7 @@ internal sealed class SiloOrders(GossipNode node, ClusterMember silo)
 
     private async Task<OrderReply> RequestAsync(SiloOrder order, CancellationToken cancellationToken)
     {
-        const string IsOff = "does not support cordon, drain and migration commands. It needs version 0.6 or later, and silo.AddGossipPlacement().";
+        const string IsOff = "does not support cordon, drain and migration commands. It needs silo.AddGossipPlacement().";
         if (silo.IsLocal)
         {
             throw Failure(IsOff);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -81,9 +80,8 @@ public sealed class MessageContext
     }
 
     /// <summary>What the node's <see cref="IMessageHost"/> keeps with the message for its own methods.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     [JsonIgnore]
-    public object? HostData { get; set; }
+    internal object? HostData { get; set; }
 
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }

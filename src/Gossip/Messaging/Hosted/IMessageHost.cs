@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Gossip;
@@ -7,8 +6,7 @@ namespace Gossip;
 /// A framework in which the application's handlers run, such as an Orleans silo. A node from dependency injection uses the one that is registered there.
 /// Applications use middleware instead. Streams and the messages of libraries (numbers below 127) do not pass the host.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMessageHost
+internal interface IMessageHost
 {
     /// <summary>The metadata key that a host sets while it runs no handlers. Senders then prefer the other members.</summary>
     /// <remarks>The value <c>stopping</c> says that the node is about to stop.</remarks>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using Gossip.Codecs;
 using Gossip.Messaging;
@@ -8,8 +7,7 @@ using Gossip.Silos;
 namespace Gossip;
 
 /// <summary>Lets an <see cref="IMessageHost"/> decide which silos get the application's messages. For the Orleans provider, and not for applications.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MessageHostLink
+internal sealed class MessageHostLink
 {
     private readonly INodeContext _node;
     private readonly SiloRoster _roster;

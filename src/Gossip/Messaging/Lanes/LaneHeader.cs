@@ -78,7 +78,7 @@ internal partial struct LaneHeader
     [Field(18)]
     public bool IsRefusal { get; set; }
 
-    /// <summary>Set by an Orleans client for 0.12, which otherwise leaves out Orleans' form until it has the client's features.</summary>
+    /// <summary>Set by an Orleans client, which reads replies in Orleans' form.</summary>
     [Field(20)]
     public bool ReadsBundles { get; set; }
 

@@ -1,6 +1,6 @@
 namespace Gossip.Messaging;
 
-/// <summary>Chooses the form of a silo's reply. It is Orleans' only if the request shows that its sender reads that.</summary>
+/// <summary>Chooses the form of a silo's reply. It is Orleans' only if the requester reads that.</summary>
 internal static class ReplyForm
 {
     private const string Header = "orleans.reply";
@@ -16,6 +16,6 @@ internal static class ReplyForm
         _ => options with { Headers = new Dictionary<string, string>(options.Headers, StringComparer.Ordinal) { [Header] = "" } },
     };
 
-    public static ValueUse Of(MessageContext request) =>
-        HasOrleansForm(request.Payload) || request.Headers.ContainsKey(Header) ? ValueUse.Sent : ValueUse.SentByName;
+    public static ValueUse Of(MessageContext request, MessageTypeRegistry types) =>
+        HasOrleansForm(request.Payload) || request.Headers.ContainsKey(Header) || types.HasOrleans(request.Origin.Id) ? ValueUse.Sent : ValueUse.SentByName;
 }

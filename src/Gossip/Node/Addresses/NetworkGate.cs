@@ -1,3 +1,4 @@
+using System.Net;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
@@ -11,7 +12,7 @@ internal sealed class NetworkGate(IEnumerable<string> networks, TimeProvider tim
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
-    private readonly NetworkRange[] _ranges = [.. networks.Select(NetworkRange.Parse)];
+    private readonly IPNetwork[] _ranges = [.. networks.Select(NetworkText.Parse)];
     private readonly Throttle _warningLimit = new(time, WarningInterval);
     private Counter _refused;
 
@@ -22,9 +23,10 @@ internal sealed class NetworkGate(IEnumerable<string> networks, TimeProvider tim
 
     private bool IsAllowed(NodeEndpoint from)
     {
+        var address = from.ToIPAddress().MapToIPv6(); // so that ::/0 admits IPv4 too
         foreach (var range in _ranges)
         {
-            if (range.Contains(from))
+            if (range.Contains(address))
             {
                 return true;
             }

@@ -201,7 +201,7 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
     {
         foreach (var network in options.AllowedNetworks)
         {
-            CheckOption<GossipAddressException>(nameof(options.AllowedNetworks), () => NetworkRange.Parse(network), failures);
+            CheckOption<GossipAddressException>(nameof(options.AllowedNetworks), () => NetworkText.Parse(network), failures);
         }
     }
 

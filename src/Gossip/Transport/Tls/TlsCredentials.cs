@@ -21,10 +21,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
         X509Certificate2Collection intermediates = [];
         var leaf = material.Certificate
             ?? (material.CertificateFile is { } file
-                ? ReadOption(
-                    nameof(TlsOptions.CertificateFile),
-                    () => PemSyntax.FindError(options.CertificateFile, file) ?? PemSyntax.FindError(options.KeyFile, material.KeyFile),
-                    () => Read(file, material.KeyFile, options.Password, intermediates))
+                ? ReadOption(nameof(TlsOptions.CertificateFile), () => Read(file, material.KeyFile, options.Password, intermediates))
                 : null);
         if (leaf is { HasPrivateKey: false })
         {
@@ -36,7 +33,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
         X509Certificate2Collection authorities = [.. material.Authorities ?? []];
         if (material.AuthoritiesFile is { } roots)
         {
-            ReadOption(nameof(TlsOptions.AuthoritiesFile), () => PemSyntax.FindError(options.AuthoritiesFile, roots), () =>
+            ReadOption(nameof(TlsOptions.AuthoritiesFile), () =>
             {
                 var countBeforeImport = authorities.Count;
                 authorities.ImportFromPem(Text(roots));
@@ -89,7 +86,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
 
     private static string Text(byte[] file) => Encoding.Latin1.GetString(file);
 
-    private static T ReadOption<T>(string option, Func<string?> findSyntaxError, Func<T> read)
+    private static T ReadOption<T>(string option, Func<T> read)
     {
         try
         {
@@ -97,7 +94,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
-            throw new CryptographicException($"Tls.{option} cannot be used: {findSyntaxError() ?? e.Message}", e);
+            throw new CryptographicException($"Tls.{option} cannot be used: {e.Message}", e);
         }
     }
 }

@@ -47,7 +47,6 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
         DeathFinding.EndedAndUnlisted => DeathReport.Declaration,
         DeathFinding.Ended => DeathReport.Vote,
         DeathFinding.SilentAndUnlisted => DeathReport.Declaration,
-        DeathFinding.Silent when timeouts.NeedsNoVotes => DeathReport.Declaration,
         DeathFinding.Silent => DeathReport.Vote,
         _ => DeathReport.None,
     };

@@ -5,10 +5,8 @@ namespace Orleans.Clustering.Gossip;
 /// <param name="OfUnlisted">The time if the platform has deleted the silo. It may still run, and must have time to stop.</param>
 internal sealed record DeathTimeouts(TimeSpan? OfSilence, TimeSpan OfUnlisted)
 {
-    /// <summary>Whether the application has set its own time, which counts while gossip calls the silo dead, whatever its ports do.</summary>
+    /// <summary>Whether a test has set the time, which then counts while gossip calls the silo dead, whatever its ports do.</summary>
     public bool IgnoresPorts { get; init; }
-
-    public bool NeedsNoVotes { get; init; }
 
     /// <summary>Whether the platform lists all nodes. The silence before a silo leaves that list then counts towards <see cref="OfUnlisted"/>.</summary>
     public bool HasList { get; init; }

@@ -8,13 +8,13 @@ namespace Orleans.Clustering.Gossip;
 internal static class OrleansTimeouts
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(365);
-    private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(GossipClusteringOptions.DefaultReportSeconds);
+    private static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(6);
 
     public static DeathTimeouts Of(GossipClusteringOptions options, IServiceProvider services)
     {
-        if (options.ConfiguredReportDeaths is not null || options.ConfiguredReportDeathsAfter is not null)
+        if (options.PauseLimit is { } pause)
         {
-            return new(options.ReportDeathsAfter, options.ReportDeathsAfter) { IgnoresPorts = true, NeedsNoVotes = options.ConfiguredReportDeaths == true };
+            return new(pause, pause) { IgnoresPorts = true };
         }
 
         var membership = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;

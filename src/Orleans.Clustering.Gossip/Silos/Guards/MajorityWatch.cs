@@ -26,13 +26,12 @@ internal sealed partial class MajorityWatch(
     /// Gets the largest <see cref="GossipClusteringOptions.StopWithoutMajorityAfter"/> that still ends this silo before other silos can activate its
     /// grains.
     /// </summary>
-    public static TimeSpan GetMaxStopWithoutMajorityAfter(GossipClusteringOptions options, ClusterMembershipOptions membership)
+    public static TimeSpan GetMaxStopWithoutMajorityAfter(ClusterMembershipOptions membership)
     {
         // Orleans votes a silo dead after NumMissedProbesLimit failed probes. The first one is not counted, because it can fail as soon as the silo is cut off,
         // without waiting for its timeout.
         var probeSeconds = GetMinProbeTimeout(membership).TotalSeconds * (membership.NumMissedProbesLimit - 1);
-        var earliestDeathSeconds = options.ConfiguredReportDeaths == true ? Math.Min(probeSeconds, options.ReportDeathsAfter.TotalSeconds) : probeSeconds;
-        return TimeSpan.FromSeconds(Math.Min(earliestDeathSeconds, TimeSpan.SecondsPerDay)) - LogFlushTime;
+        return TimeSpan.FromSeconds(Math.Min(probeSeconds, TimeSpan.SecondsPerDay)) - LogFlushTime;
     }
 
     /// <summary>Completes within the limit after the majority is lost. The given function checks for a majority, within a timeout.</summary>

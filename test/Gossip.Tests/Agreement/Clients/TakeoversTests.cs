@@ -100,8 +100,6 @@ public sealed class TakeoversTests : IClientNetwork
 
     bool IClientNetwork.AnswersHeartbeats(NodeId node) => true;
 
-    bool IClientNetwork.KnowsHeartbeats(NodeId node) => true;
-
     bool IClientNetwork.IsReceivingFrom(NodeId node) => false;
 
     /// <summary>Lets time pass, until a voter is asked to take over.</summary>

@@ -92,7 +92,7 @@ public abstract class HardshipScenario : IAsyncLifetime
     public async Task Second_of_two_nodes_takes_over_in_time(bool isKilled)
     {
         await StartAsync(durable: 2, spare: 1, sparesVote: false);
-        var voterId = Assert.Single((await _observer.GetTableStatusAsync(Token)).Acceptors).Node;
+        var voterId = Assert.Single((await _observer.GetTableStatusAsync(Token)).Voters).Node;
         var (voter, other) = _nodes[0].Id == voterId ? (_nodes[0], _nodes[1]) : (_nodes[1], _nodes[0]);
         await _observer.Store.SetAsync("written", "0", cancellationToken: Token);
         await BeginAsync();
@@ -112,7 +112,7 @@ public abstract class HardshipScenario : IAsyncLifetime
         else
         {
             var stopping = voter.StopAsync();
-            await Awaiting.UntilAsync(async () => (await _observer.GetCoordinationStatusAsync(Token))!.Acceptors.Any(seat => seat.Node == other.Id));
+            await Awaiting.UntilAsync(async () => (await _observer.GetCoordinationStatusAsync(Token))!.Voters.Any(seat => seat.Node == other.Id));
             AssertWithin("replacement of a stopping voter", lastWrite, Stopwatch.GetTimestamp(), TwoSeconds);
             await stopping;
         }
@@ -159,8 +159,8 @@ public abstract class HardshipScenario : IAsyncLifetime
         _observer = await _cluster.AddAsync(setup.ToOptions());
         setup = setup with { Seed = LocalCluster.Address(_observer), InitialNodes = durable };
         await AddAsync(durable, i => setup with { Votes = true, Directory = _cluster.DirectoryOf(i) });
-        await Awaiting.UntilAsync(async () => (await _observer.GetTableStatusAsync(Token)).Acceptors
-            .Count(static voter => voter.State == TableAcceptorState.Serving) == VoterPolicy.SizeFor(durable));
+        await Awaiting.UntilAsync(async () => (await _observer.GetTableStatusAsync(Token)).Voters
+            .Count(static voter => voter.State == TableVoterState.Serving) == VoterPolicy.SizeFor(durable));
         await AddAsync(spare, i => setup with { Votes = sparesVote, Directory = sparesVote ? _cluster.DirectoryOf(durable + i) : null });
 
         Task AddAsync(int count, Func<int, NodeSetup> setupOf)
@@ -203,7 +203,7 @@ public abstract class HardshipScenario : IAsyncLifetime
             await Task.Delay(100, Token);
             var status = await _observer.GetTableStatusAsync(Token);
             (table, lockStore) =
-                ([.. status.Acceptors.Select(static voter => voter.Node)], [.. status.Coordination!.Acceptors.Select(static voter => voter.Node)]);
+                ([.. status.Voters.Select(static voter => voter.Node)], [.. status.Coordination!.Voters.Select(static voter => voter.Node)]);
             Assert.Equal((3, 3), (table.Length, lockStore.Length));
             var absence = cutOffBefore + Stopwatch.GetElapsedTime(since);
             Assert.True(table.Contains(missing.Id) || absence >= delay, $"The voter was replaced after {absence} instead of at least {delay}.");

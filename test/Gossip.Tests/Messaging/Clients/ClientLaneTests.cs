@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Xunit;
 
@@ -33,75 +32,13 @@ public sealed class ClientLaneTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task First_message_takes_a_lane_if_the_client_announced_lanes(bool hasLanes)
+    [Fact]
+    public async Task First_message_takes_a_lane()
     {
-        Announce(_client.Self, hasLanes ? NodeFeatures.All : NodeFeatures.ReceiptRows);
+        Announce(_client.Self);
 
         Assert.True((await _cluster.Run(SendAsync("a"))).Succeeded);
-        Assert.Equal(hasLanes, _member.Messages.Service.ClientPeers.Contains(_client.Id));
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Lane_does_not_overtake_a_lost_message_of_the_old_format(bool clientSends)
-    {
-        _cluster.Network.Cut = static (_, _, _) => true;
-        var first = SendAsync("a");
-        _cluster.Network.Cut = static (_, _, _) => false;
-        Announce(_client.Self);
-        if (clientSends)
-        {
-            _ = _client.Messages.SendAsync(Target.Node(_member.Id), MessagingCluster.Type, MessagePayload.Empty, Patient, Token).AsTask();
-            Assert.True(_cluster.Network.Step());
-        }
-
-        await _cluster.Run(Task.WhenAll(first, SendAsync("b")));
-        await _cluster.Run(SendAsync("c"));
-
-        Assert.Equal(["a", "b", "c"], _handled);
         Assert.Contains(_client.Id, _member.Messages.Service.ClientPeers);
-    }
-
-    [Fact]
-    public async Task Lane_that_opens_during_another_send_is_not_overtaken()
-    {
-        List<Task> sends = [];
-        _cluster.Clock.OnDateRead = () => // the send of "b" has found no lane, and encodes the old format
-        {
-            _cluster.Clock.OnDateRead = null;
-            Announce(_client.Self);
-            _cluster.Network.Cut = static (_, _, _) => true;
-            sends.Add(SendAsync("a"));
-            _cluster.Network.Cut = static (_, _, _) => false;
-        };
-
-        sends.Add(SendAsync("b"));
-        sends.Add(SendAsync("c"));
-        await _cluster.Run(Task.WhenAll(sends));
-
-        Assert.Equal(["a", "b", "c"], _handled);
-    }
-
-    [Fact]
-    public async Task Running_request_of_the_old_format_keeps_no_message_from_the_lane()
-    {
-        var reply = new TaskCompletionSource<MessagePayload>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var handler = _client.Messages.HandleRequest(MessagingCluster.Type, (_, _) => new ValueTask<MessagePayload>(reply.Task));
-        var request = _member.Messages.RequestAsync(
-            _client.Id, MessagingCluster.Type, MessagePayload.Empty, new RequestOptions { Timeout = TimeSpan.FromHours(1) }, Token);
-        Announce(_client.Self);
-
-        var send = SendAsync("a");
-        var hasLane = _member.Messages.Service.ClientPeers.Contains(_client.Id);
-        reply.SetResult(MessagePayload.Empty);
-
-        await _cluster.Run(request);
-        Assert.True((await _cluster.Run(send)).Succeeded);
-        Assert.True(hasLane);
     }
 
     [Fact]
@@ -214,8 +151,7 @@ public sealed class ClientLaneTests
         return Assert.IsType<LanePeer>(table.Find(new Target.Recipient(client, null, IsClient: true)));
     }
 
-    private void Announce(NodeInstance client, NodeFeatures features = NodeFeatures.All) =>
-        _member.ClientDirectory.OnSeen(client, default, polls: false, features);
+    private void Announce(NodeInstance client) => _member.ClientDirectory.OnSeen(client, default, polls: false);
 
     private Task<SendResult> SendAsync(string text) =>
         _member.Messages.SendAsync(Target.Node(_client.Id), MessagingCluster.Type, MessagePayload.FromText(text), Patient, Token).AsTask();

@@ -98,23 +98,4 @@ public sealed class DatagramOutboxTests
 
         Assert.Equal(2, cluster.Network.Datagrams);
     }
-
-    [Fact]
-    public async Task Node_of_the_released_version_gets_a_datagram_for_each_message()
-    {
-        const int Messages = 5;
-        var cluster = MessagingCluster.Of(2, hasLanes: false);
-        var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
-        var handled = 0;
-        using var handler = b.Messages.HandleInline(Type, (_, _) => Interlocked.Increment(ref handled));
-        a.Gathers = true;
-
-        for (var i = 0; i < Messages; i++)
-        {
-            await a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, BestEffort, Token);
-        }
-
-        await cluster.RunUntil(() => Volatile.Read(ref handled) == Messages);
-        Assert.Equal(Messages, cluster.Network.Datagrams);
-    }
 }

@@ -10,7 +10,6 @@ public class HandlerOptionsTests
 {
     private const int Type = MessagingCluster.Type;
     private const int Messages = 120;
-    private const int SeedWithoutLanes = 2;
     private const string Key = "customer";
 
     private static readonly HandlerOptions BySender = new() { Ordering = MessageOrdering.BySender };
@@ -86,13 +85,6 @@ public class HandlerOptionsTests
     }
 
     [Fact]
-    public async Task Messages_without_ordering_are_handled_out_of_order()
-    {
-        var (_, handled, _) = await SendAllAsync(SeedWithoutLanes, new HandlerOptions()); // lanes keep the order on the way
-        Assert.Contains(handled, sender => !sender.Value.SequenceEqual(Enumerable.Range(0, Messages)));
-    }
-
-    [Fact]
     public async Task ByHeader_ordering_blocks_only_messages_with_the_same_value()
     {
         var cluster = MessagingCluster.Of(2);
@@ -127,25 +119,6 @@ public class HandlerOptionsTests
         Task<SendResult> SendKeyed(string text, string key) => a.Messages.SendAsync(
             Target.All, Type, MessagePayload.FromText(text), new SendOptions { Headers = ImmutableDictionary<string, string>.Empty.Add(Key, key) }, Token)
                 .AsTask();
-    }
-
-    [Fact]
-    public async Task Timed_out_message_does_not_block_the_next_ordered_one()
-    {
-        var cluster = MessagingCluster.Of(2, hasLanes: false); // with lanes a later message does not arrive before
-        var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
-        var handled = new ConcurrentQueue<string>();
-        using var handler = b.Messages.Handle(Type, Note(handled), BySender);
-        cluster.Network.Cut = (_, _, packet) => packet.AsSpan().IndexOf("lost"u8) >= 0;
-        var lost =
-            a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("lost"), new SendOptions { Timeout = TimeSpan.FromSeconds(3) }, Token).AsTask();
-        var next = a.Messages.SendAsync(Target.All, Type, MessagePayload.FromText("next"), Patient, Token).AsTask();
-        await cluster.RunUntil(() => cluster.Network.IsEmpty && !b.Messages.Service.IsBusy);
-        Assert.Empty(handled);
-
-        Assert.Equal(SendOutcome.TimedOut, (await cluster.Run(lost)).Targets[0].Outcome);
-        Assert.True((await cluster.Run(next)).Succeeded);
-        Assert.Equal(["next"], handled);
     }
 
     [Fact]
@@ -193,7 +166,7 @@ public class HandlerOptionsTests
 
     private static async Task<(MessagingCluster Cluster, Dictionary<NodeId, List<int>> Handled, int Overlaps)> SendAllAsync(int seed, HandlerOptions options)
     {
-        var cluster = MessagingCluster.Of(3, seed, hasLanes: seed != SeedWithoutLanes);
+        var cluster = MessagingCluster.Of(3, seed);
         cluster.Network.Faults = new Faults { Drop = 0.3, Duplicate = 0.3, Reorder = 0.3, Fail = 0.2, Full = 0.2 };
         var receiver = cluster.Nodes[2];
         var handled = new Dictionary<NodeId, List<int>>();

@@ -11,13 +11,11 @@ public sealed class InlineHandlerTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Inline_handler_gets_messages_in_order(bool hasLanes)
+    [Fact]
+    public async Task Inline_handler_gets_messages_in_order()
     {
         const int messages = 400;
-        var (cluster, a, b) = Start(hasLanes);
+        var (cluster, a, b) = Start();
         cluster.Network.Faults = new Faults { Drop = 0.1, Duplicate = 0.1 };
         ConcurrentQueue<string> handled = [];
         using var handler = b.Messages.HandleInline<string>((text, sender) => handled.Enqueue(sender == a.Self ? text : "of another sender"));
@@ -32,12 +30,10 @@ public sealed class InlineHandlerTests
         Assert.Equal(Enumerable.Range(0, messages).Select(static i => $"{i}"), handled);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Inline_handler_with_a_type_number_gets_the_bytes(bool hasLanes)
+    [Fact]
+    public async Task Inline_handler_with_a_type_number_gets_the_bytes()
     {
-        var (cluster, a, b) = Start(hasLanes);
+        var (cluster, a, b) = Start();
         byte[] received = [];
         using var handler = b.Messages.HandleInline(Type, (content, sender) => received = sender == a.Self ? content.ToArray() : []);
 
@@ -51,7 +47,7 @@ public sealed class InlineHandlerTests
     [Fact]
     public async Task Message_waits_for_an_earlier_one_that_middleware_holds_up()
     {
-        var (cluster, a, b) = Start(hasLanes: true);
+        var (cluster, a, b) = Start();
         var gate = new TaskCompletionSource();
         ConcurrentQueue<string> handled = [];
         using var handler = b.Messages.HandleInline<string>((text, _) => handled.Enqueue(text));
@@ -78,7 +74,7 @@ public sealed class InlineHandlerTests
     [Fact]
     public async Task Message_fails_when_its_inline_handler_throws()
     {
-        var (cluster, a, b) = Start(hasLanes: true);
+        var (cluster, a, b) = Start();
         using var handler = b.Messages.HandleInline<string>(static (_, _) => throw new InvalidOperationException("no such item"));
 
         var failed = await cluster.Run(a.Messages.SendAsync(Target.Node(b.Id), "tea", cancellationToken: Token).AsTask());
@@ -89,9 +85,9 @@ public sealed class InlineHandlerTests
         Assert.Equal(SendOutcome.Failed, unreadable.Targets[0].Outcome);
     }
 
-    private static (MessagingCluster Cluster, TestNode A, TestNode B) Start(bool hasLanes)
+    private static (MessagingCluster Cluster, TestNode A, TestNode B) Start()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2);
         foreach (var node in cluster.Nodes)
         {
             node.Types.Register<string>(Type);

@@ -99,7 +99,7 @@ public class DataPacketTests
     public void Cancel_has_fixed_bytes()
     {
         var packet = new byte[256];
-        var size = DataPacket.WriteCancel(packet, Header, To);
+        var size = CancelPacket.Write(packet, Header, To);
         AssertBytes(HeaderBytes + "9A0217" + Address, packet.AsSpan(0, size));
     }
 

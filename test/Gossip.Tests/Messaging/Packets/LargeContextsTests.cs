@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Testing;
 using Gossip.Tests.Node;
@@ -12,7 +11,6 @@ namespace Gossip.Tests.Messaging.Packets;
 public sealed class LargeContextsTests
 {
     private const int Type = 300;
-    private const NodeFeatures Outdated = NodeFeatures.All & ~NodeFeatures.LargeContexts;
 
     private static readonly Dictionary<string, string> Largest = HeadersOf(ContextHeader.MaxValueBytes, MessageLimits.MaxHeaders, MessageLimits.MaxHeaderBytes);
     private static readonly SendOptions Reliable = new() { Headers = Largest, Timeout = Awaiting.Silence, MayCompress = false };
@@ -72,43 +70,6 @@ public sealed class LargeContextsTests
             await ExpectAsync(cluster.RunAsync(sender.Messages.SendAsync(Target.Clients, Type, MessagePayload.Empty, Reliable, Token).AsTask(), Token));
             await ExpectAsync(cluster.RunAsync(sender.Topics.PublishAsync("news", Type, MessagePayload.Empty, Reliable, Token).AsTask(), Token));
             await ExpectAsync(cluster.RunAsync(sender.Topics.RequestAsync("quiz", Type, MessagePayload.Empty, Asking, Token), Token));
-        }
-    }
-
-    [Fact]
-    public async Task Older_nodes_get_a_small_context_and_a_large_one_is_refused()
-    {
-        await using var cluster = await MemoryNodes.StartAsync("a", "b");
-        var oldClient = await cluster.AddAsync("client", MakeOldClient, Token); // first, so that its contact is a new member
-        var old = await cluster.AddAsync("old", static options => options.Features = Outdated, Token);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5), Token);
-        cluster.Nodes.Values.ToList().ForEach(Serve);
-        var small = HeadersOf(MessageLimits.MaxHeaderBytes - ContextHeader.Key.Length, count: 0, bytes: 0);
-
-        foreach (var options in (SendOptions[])[Reliable, BestEffort])
-        {
-            await AssertOnlyRefusalAsync(old, Target.All, options);
-            await AssertOnlyRefusalAsync(old, Target.Node(old.Id), options);
-            await AssertOnlyRefusalAsync(oldClient, Target.Clients, options);
-        }
-
-        await Assert.ThrowsAsync<RequestRefusedException>(
-            () => cluster.RunAsync(cluster["a"].Messages.RequestAsync(old.Id, Type, MessagePayload.Empty, Asking, Token), Token));
-
-        async Task AssertOnlyRefusalAsync(GossipNode refused, Target target, SendOptions options)
-        {
-            Assert.True((await SendAsync(target, options with { Headers = small })).Succeeded);
-            var failure = Assert.Single((await SendAsync(target, options)).Targets, static each => !each.Succeeded);
-            Assert.Equal(new TargetResult(refused.View.Local.Instance, SendOutcome.Refused, LargeContexts.Refusal.Error), failure);
-        }
-
-        Task<SendResult> SendAsync(Target target, SendOptions options) =>
-            cluster.RunAsync(cluster["a"].Messages.SendAsync(target, Type, MessagePayload.Empty, options, Token).AsTask(), Token);
-
-        static void MakeOldClient(GossipOptions options)
-        {
-            options.Client = true;
-            options.Features = Outdated;
         }
     }
 

@@ -16,12 +16,10 @@ public sealed class MessageReplyTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Reply_of_another_type_throws_and_names_both(bool hasLanes)
+    [Fact]
+    public async Task Reply_of_another_type_throws_and_names_both()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         foreach (var node in cluster.Nodes)
         {
@@ -67,12 +65,10 @@ public sealed class MessageReplyTests
         Task<T> AskAsync<T>() => cluster.Run(a.Messages.RequestAsync<Order, T>(b.Id, new Order(1, "tea"), Token));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Handler_answers_with_one_of_several_types_and_with_headers(bool hasLanes)
+    [Fact]
+    public async Task Handler_answers_with_one_of_several_types_and_with_headers()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.HandleRequest<Order, MessageReply>((order, _, _) => new(order.Number switch
         {

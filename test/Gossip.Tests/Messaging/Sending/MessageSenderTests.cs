@@ -6,19 +6,17 @@ namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Tests the messages that <c>GossipMessaging</c> sends through <c>MessageSender</c>: their outcomes, limits and cancellation.</summary>
 [Virtual]
-public class MessageSenderTests
+public sealed class MessageSenderTests
 {
     private const int Type = MessagingCluster.Type;
     private static readonly SendOptions BestEffort = new() { Delivery = Delivery.BestEffort };
-
-    protected virtual bool HasLanes => true;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_registered_type_arrives_with_its_context()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         (Order Order, MessageContext Context)? received = null;
         using var handler = b.Messages.Handle<Order>((order, context, _) =>
@@ -47,7 +45,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Best_effort_message_uses_a_datagram_if_it_fits_or_else_a_frame()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var sizes = new List<int>();
         using var handler = b.Messages.Handle(Type, (context, _) =>
@@ -77,7 +75,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Best_effort_message_times_out_while_the_queue_stays_full()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         a.StreamOnly = true;
         cluster.Network.Faults = new Faults { Full = 1 };
@@ -89,7 +87,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Reliable_send_reports_each_outcome()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         Assert.Equal(SendOutcome.NoHandler, (await Send()).Outcome);
 
@@ -120,7 +118,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Payload_that_does_not_match_the_handler_type_fails()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.Handle<Order>((_, _, _) => default);
         var result = await cluster.Run(a.Messages.SendAsync(Target.All, 200, MessagePayload.FromText("tea"), cancellationToken: Token).AsTask());
@@ -135,7 +133,7 @@ public class MessageSenderTests
     {
         foreach (var state in new[] { MemberState.Dead, MemberState.Left, MemberState.Alive })
         {
-            var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+            var cluster = MessagingCluster.Of(2);
             var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
             cluster.Network.Faults = new Faults { Drop = 1 };
             var send = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.FromBytes(new byte[1]), cancellationToken: Token).AsTask();
@@ -162,7 +160,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Message_handled_before_a_restart_ends_as_Left_not_as_Refused()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         b.Messages.Handle(Type, (_, _) =>
@@ -181,7 +179,7 @@ public class MessageSenderTests
     [Fact]
     public async Task A_message_for_an_old_generation_is_refused_and_not_handled()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var restarted = cluster.Restart(b); // the sender does not know that yet
         var handled = 0;
@@ -210,7 +208,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Messages_to_a_revived_member_are_not_taken_for_duplicates()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         using var handler = b.Messages.Handle(Type, (_, _) =>
@@ -233,7 +231,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Cancelling_a_send_ends_it_at_once()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var a = cluster.Nodes[0];
         cluster.Network.Faults = new Faults { Drop = 1 };
         using var source = new CancellationTokenSource();
@@ -246,7 +244,7 @@ public class MessageSenderTests
     [Fact]
     public async Task An_unknown_codec_or_compression_is_refused()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.Handle(Type, (_, _) => default);
         using var requests = b.Messages.HandleRequest(Type, (_, _) => default);
@@ -270,7 +268,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Limits_are_checked_before_anything_is_sent()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var handler = b.Messages.Handle(Type, (_, _) => default);
         await Assert.ThrowsAsync<MessageTooLargeException>(
@@ -292,7 +290,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Second_handler_of_a_type_throws_until_the_first_is_disposed()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var first = b.Messages.Handle(Type, (_, _) => default);
         Assert.Throws<MessageTypeException>(() => b.Messages.Handle(Type, (_, _) => default));
@@ -307,7 +305,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Messages_beyond_the_delivery_window_wait_and_all_arrive()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var handled = 0;
         using var handler = b.Messages.Handle(Type, (_, _) =>
@@ -330,7 +328,7 @@ public class MessageSenderTests
     [Fact]
     public async Task Sends_beyond_MaxPending_are_refused_by_the_sender()
     {
-        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = 2 }, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = 2 });
         var a = cluster.Nodes[0];
         cluster.Network.Faults = new Faults { Drop = 1 };
         var sends = Enumerable.Range(0, 3)
@@ -348,7 +346,7 @@ public class MessageSenderTests
     public async Task Sends_to_ten_thousand_blocked_clients_end_as_Unreachable()
     {
         const int Clients = 10_000; // more than calls fit one within another on a thread's stack
-        var cluster = MessagingCluster.Of(1, options: new MessagingOptions { MaxPending = Clients }, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(1, options: new MessagingOptions { MaxPending = Clients });
         var a = cluster.Nodes[0];
         a.HasDeafClients = true;
         var options = new SendOptions { FailsFast = true };

@@ -12,13 +12,11 @@ public class PostTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Posted_and_sent_messages_are_handled_once_in_the_order_of_the_calls(bool hasLanes)
+    [Fact]
+    public async Task Posted_and_sent_messages_are_handled_once_in_the_order_of_the_calls()
     {
         const int messages = 500;
-        var cluster = MessagingCluster.Of(2, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         cluster.Network.Faults = new Faults { Drop = 0.1, Duplicate = 0.1 };
         ConcurrentQueue<string> handled = [];

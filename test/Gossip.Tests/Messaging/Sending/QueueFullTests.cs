@@ -6,14 +6,12 @@ namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>What each mode does with a message that finds the send queue full.</summary>
 [Virtual]
-public class QueueFullTests
+public sealed class QueueFullTests
 {
     private const int Type = MessagingCluster.Type;
 
     private static readonly MessagePayload Large = MessagePayload.FromBytes(new byte[3000]); // travels in a frame
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
-    protected virtual bool HasLanes => true;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -123,9 +121,9 @@ public class QueueFullTests
     }
 
     /// <summary>Two nodes, between which no frame is taken, and one of which may have two unfinished messages.</summary>
-    private (MessagingCluster Cluster, TestNode A, TestNode B) Full()
+    private static (MessagingCluster Cluster, TestNode A, TestNode B) Full()
     {
-        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = 2, SendQueue = 2 }, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2, options: new MessagingOptions { MaxPending = 2, SendQueue = 2 });
         cluster.Network.Faults = new Faults { Full = 1 };
         return (cluster, cluster.Nodes[0], cluster.Nodes[1]);
     }

@@ -8,18 +8,16 @@ namespace Gossip.Tests.Messaging.Sending;
 
 /// <summary>Tests the requests of <c>GossipMessaging</c>, and how <c>HandlerInvocation</c> answers when a handler returns, throws or is cancelled.</summary>
 [Virtual]
-public class RequestTests
+public sealed class RequestTests
 {
     private const int Type = MessagingCluster.Type;
-
-    protected virtual bool HasLanes => true;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Typed_and_raw_requests_are_answered()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         using var typed = b.Messages.HandleRequest<Order, Receipt>((order, context, _) =>
         {
@@ -35,7 +33,7 @@ public class RequestTests
     [Fact]
     public async Task Request_failures_throw_typed_exceptions()
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         Assert.Equal(Type, (await Fails<NoHandlerException>()).Type);
         using (b.Messages.HandleRequest(Type, (_, _) => throw new InvalidOperationException(new string('x', 5000))))
@@ -84,7 +82,7 @@ public class RequestTests
     [InlineData(false, 1)]
     public async Task Only_a_handler_cancelled_by_its_deadline_sends_no_answer(bool byDeadline, int answers)
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var running = new TaskCompletionSource();
         using var handler = b.Messages.HandleRequest(Type, async (_, token) =>
@@ -109,7 +107,7 @@ public class RequestTests
     [InlineData(false)]
     public async Task Cancellation_and_timeout_reach_the_remote_handler(bool cancel)
     {
-        var cluster = MessagingCluster.Of(2, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(2);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         var started = new TaskCompletionSource();
         var cancelled = new TaskCompletionSource();
@@ -145,7 +143,7 @@ public class RequestTests
     [Fact]
     public async Task Only_the_requester_can_cancel_a_request()
     {
-        var cluster = MessagingCluster.Of(3, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         var release = new TaskCompletionSource();
         var started = new TaskCompletionSource();
@@ -160,7 +158,7 @@ public class RequestTests
         b.Hanging = 1;
         var packet = new byte[200];
         var header = new Gossip.Wire.PacketHeader(1, Gossip.Wire.PacketKind.Data, 0, b.ClusterHash, c.Self);
-        var size = Gossip.Messaging.DataPacket.WriteCancel(packet, header, new Gossip.Messaging.DeliveryAddress(b.Self, 1));
+        var size = CancelPacket.Write(packet, header, new Gossip.Messaging.DeliveryAddress(b.Self, 1));
         b.Messages.Service.OnPacket(header, packet.AsSpan(0, size), null);
         release.SetResult();
         b.Hanging = 0;
@@ -170,7 +168,7 @@ public class RequestTests
     [Fact]
     public async Task Receipt_from_another_node_or_generation_is_ignored()
     {
-        var cluster = MessagingCluster.Of(3, hasLanes: HasLanes);
+        var cluster = MessagingCluster.Of(3);
         var (a, b, c) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         cluster.Network.Cut = (_, _, _) => true;
         var send = a.Messages.SendAsync(Target.Node(b.Id), Type, MessagePayload.Empty, cancellationToken: Token).AsTask();

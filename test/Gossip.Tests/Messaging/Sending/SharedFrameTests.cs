@@ -81,27 +81,13 @@ public class SharedFrameTests
         }
     }
 
-    [Fact]
-    public async Task Sender_without_shared_receipts_gets_one_receipt_per_message()
-    {
-        var (cluster, a, b) = Pair(hasLanes: false);
-        a.Features = Gossip.Engine.NodeFeatures.None;
-        cluster.Publish();
-        var receipts = CountReceipts(cluster, b);
-        var handled = RecordHandled(b);
-        Assert.All(await cluster.Run(Task.WhenAll(Send(a, b))), result => Assert.True(result.Succeeded));
-
-        Assert.Equal(Messages, handled.Count);
-        Assert.Equal(Enumerable.Repeat(1, Messages), receipts);
-    }
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     public async Task Lost_or_duplicated_frames_change_neither_order_nor_count(int seed)
     {
-        var (cluster, a, b) = Pair(seed, hasLanes: seed > 1);
+        var (cluster, a, b) = Pair(seed);
         var handled = RecordHandled(b);
         cluster.Network.Faults = new Faults { Drop = 0.4, Duplicate = 0.4, Reorder = 0.4, Fail = 0.3, Full = 0.2 };
         var sends = new List<Task<SendResult>>();
@@ -195,9 +181,9 @@ public class SharedFrameTests
     }
 
     /// <summary>Two nodes that defer sending, so that messages share frames.</summary>
-    private static (MessagingCluster Cluster, TestNode A, TestNode B) Pair(int seed = 1, bool hasLanes = true)
+    private static (MessagingCluster Cluster, TestNode A, TestNode B) Pair(int seed = 1)
     {
-        var cluster = MessagingCluster.Of(2, seed, hasLanes: hasLanes);
+        var cluster = MessagingCluster.Of(2, seed);
         var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
         a.Gathers = b.Gathers = true;
         return (cluster, a, b);

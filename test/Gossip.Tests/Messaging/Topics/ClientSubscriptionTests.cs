@@ -51,12 +51,9 @@ public sealed class ClientSubscriptionTests
         Assert.Equal(Many, _member.Topics.SubscriptionCount);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Subscriptions_of_a_client_follow_its_changes_at_members_of_each_version(bool isReleased)
+    [Fact]
+    public async Task Subscriptions_of_a_client_follow_its_changes()
     {
-        _member.Features = isReleased ? Gossip.Engine.NodeFeatures.None : _member.Features;
         _cluster.Publish();
         var first = await SubscribeAsync("a.*");
         var second = await SubscribeAsync("a.b");

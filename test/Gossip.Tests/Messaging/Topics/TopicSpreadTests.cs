@@ -24,7 +24,6 @@ public class TopicSpreadTests
     {
         var random = new Random(seed);
         var cluster = MessagingCluster.Of(4, seed);
-        cluster.Nodes[0].Features = Gossip.Engine.NodeFeatures.None; // as of version 0.1: it reads no changes
         cluster.Network.Faults = new Faults { Drop = 0.2, Duplicate = 0.1, Reorder = 0.2, Fail = 0.2, Full = 0.1 };
         List<(TestNode Node, string Pattern, IAsyncDisposable Subscription)> there = [];
         var (withdrawn, restarts) = (0, 0);

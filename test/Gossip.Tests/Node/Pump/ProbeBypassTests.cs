@@ -15,13 +15,11 @@ public sealed class ProbeBypassTests
     [InlineData("no datagram answered", true)]
     [InlineData("udp worked once", true)]
     [InlineData("udp works", false)]
-    [InlineData("older version", false)]
-    public void Probe_may_bypass_only_as_a_frame_and_with_the_feature(string peer, bool expected)
+    public void Probe_may_bypass_only_as_a_frame(string peer, bool expected)
     {
         var context = TestNodes.Context(TestNodes.Options('a'));
         var member = context.AddAlive('b');
-        member.Features = peer is "older version" ? NodeFeatures.All & ~NodeFeatures.ProbeBypass : NodeFeatures.All;
-        member.Traits = peer is "tcp only" or "older version" ? MemberTraits.StreamOnly : MemberTraits.None;
+        member.Traits = peer is "tcp only" ? MemberTraits.StreamOnly : MemberTraits.None;
         if (peer is not "no datagram answered")
         {
             member.Path.LastAnswer = Instant.Zero;

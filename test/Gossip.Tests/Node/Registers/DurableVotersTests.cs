@@ -30,7 +30,7 @@ public sealed class DurableVotersTests
         var coordinator = await nodes.CoordinatorAsync();
         var others = nodes.Nodes.Where(node => node != coordinator).ToList();
         await Awaiting.UntilAsync(async () =>
-            await coordinator.GetTableStatusAsync(Token) is { Diagnosis: "", Coordination: { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters } });
+            await coordinator.GetTableStatusAsync(Token) is { Diagnosis: "", Coordination: { Diagnosis: "", Voters.Length: CoordinationNodes.Voters } });
 
         // The cut lasts until the coordinator has given up on the voter, and for several checks of the voters after that.
         links.Cut(coordinator.Id, others[0].Id);
@@ -40,11 +40,11 @@ public sealed class DurableVotersTests
             Assert.True(writes < 600, "The coordinator did not notice the cut.");
             await WriteAsync(coordinator);
             await Task.Delay(TimeSpan.FromMilliseconds(200), Token);
-            sinceGivenUp += (await coordinator.GetCoordinationStatusAsync(Token))! is { MissingVoters: > 0 } or { Acceptors.Length: 1 } ? 1 : 0;
+            sinceGivenUp += (await coordinator.GetCoordinationStatusAsync(Token))! is { MissingVoters: > 0 } or { Voters.Length: 1 } ? 1 : 0;
         }
 
         var status = await coordinator.GetTableStatusAsync(Token);
-        Assert.Equal((CoordinationNodes.Voters, CoordinationNodes.Voters), (status.Acceptors.Length, status.Coordination!.Acceptors.Length));
+        Assert.Equal((CoordinationNodes.Voters, CoordinationNodes.Voters), (status.Voters.Length, status.Coordination!.Voters.Length));
         await nodes.KillAsync(coordinator);
 
         foreach (var node in others)

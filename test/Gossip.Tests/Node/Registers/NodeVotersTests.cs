@@ -83,7 +83,7 @@ public sealed class NodeVotersTests
         Assert.True(await cluster.RunAsync(client.RemoveVoterAsync(cluster.IdOf("c"), Token), Token));
 
         var status = await client.GetTableStatusAsync(Token);
-        Assert.Equal(Assert.Single(status.Acceptors).Node, Assert.Single(status.Coordination!.Acceptors).Node);
+        Assert.Equal(Assert.Single(status.Voters).Node, Assert.Single(status.Coordination!.Voters).Node);
         Assert.False(await cluster.RunAsync(client.RemoveVoterAsync(cluster.IdOf("c"), Token), Token));
         Assert.Equal(1, await cluster.RunAsync(client.Store.IncrementAsync("writes", 0, cancellationToken: Token), Token));
         await WriteAsync(cluster, "client");
@@ -114,7 +114,7 @@ public sealed class NodeVotersTests
         await WriteAsync(cluster, creator);
 
         var status = await cluster[creator].GetTableStatusAsync(Token);
-        Assert.Equal((Assert.Single(status.Acceptors).Node, 1), (Assert.Single(status.Coordination!.Acceptors).Node, status.Coordination.Epoch));
+        Assert.Equal((Assert.Single(status.Voters).Node, 1), (Assert.Single(status.Coordination!.Voters).Node, status.Coordination.Epoch));
     }
 
     /// <summary>Earlier versions chose the first voters of the lock store without regard to the table.</summary>

@@ -141,7 +141,7 @@ public sealed class TableBadInputTests : IDisposable
             options.Table!.DataDirectory = copy;
         }))
         {
-            await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Acceptors is [{ State: TableAcceptorState.Lost }]);
+            await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Voters is [{ State: TableVoterState.Lost }]);
             node.TableOrNull!.Client.Timeout = ShortTimeout;
             Assert.Contains(
                 "another copy of this node's data directory",
@@ -187,7 +187,7 @@ public sealed class TableBadInputTests : IDisposable
         {
             var liveness = new GossipLivenessCheck(node);
             File.CreateSymbolicLink(link, "/dev/full"); // so the log cannot be replaced when it has grown
-            var lost = Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Acceptors is [{ State: TableAcceptorState.Lost }]);
+            var lost = Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Voters is [{ State: TableVoterState.Lost }]);
             Task write;
             while (await Task.WhenAny(write = InsertAsync(node, $"row-{answered.Count}", new byte[RowBytes]), lost) == write)
             {

@@ -24,10 +24,11 @@ public sealed class TableHealthTests
         Assert.True(
             status is { IsFounded: true, HasQuorum: true, IsVoter: true, IsCoordinator: true, Epoch: 1, KnownVersion: 1, Diagnosis: "" },
             status.ToString());
-        var acceptor = Assert.Single(status.Acceptors);
-        Assert.Equal(new TableAcceptor(node.Id, node.View.Local.Address, IsDurable: false, TableAcceptorState.Serving), acceptor);
+        var acceptor = Assert.Single(status.Voters);
+        Assert.Equal(
+            (node.Id, node.View.Local.Address, false, TableVoterState.Serving), (acceptor.Node, acceptor.Address, acceptor.IsDurable, acceptor.State));
         var data = (await CheckAsync(node)).Data;
-        Assert.All(["tableVoters", "tableVotersServing", "tableAcceptors", "tableAcceptorsServing"], key => Assert.Equal(1, data[key]));
+        Assert.All(["tableVoters", "tableVotersServing"], key => Assert.Equal(1, data[key]));
     }
 
     [Fact]
@@ -38,7 +39,7 @@ public sealed class TableHealthTests
 
         var status = await node.GetTableStatusAsync(Token);
         Assert.True(status is { IsFounded: false, HasQuorum: false, IsVoter: false, IsCoordinator: false, Epoch: 0, KnownVersion: null }, status.ToString());
-        Assert.Empty(status.Acceptors);
+        Assert.Empty(status.Voters);
         Assert.Contains("This node has not found the table yet", status.Diagnosis, StringComparison.Ordinal);
         var health = await CheckAsync(node);
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
@@ -57,18 +58,18 @@ public sealed class TableHealthTests
 
         // An observer sees it as all others do.
         var observer = await cluster.AddAsync(options => options.Table = new TableOptions { Votes = false });
-        await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)) is { Diagnosis: "", Acceptors.Length: Founders });
+        await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)) is { Diagnosis: "", Voters.Length: Founders });
         await Awaiting.UntilAsync(async () => (await CheckAsync(observer)).Status == HealthStatus.Healthy);
         Assert.False((await observer.GetTableStatusAsync(Token)).IsVoter);
 
         GossipNode[] keepers = [.. cluster.Nodes.Where(node => node != observer)];
         await cluster.KillAsync(keepers[^1]);
-        await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)).Acceptors.All(
-            voter => voter.State == (voter.Node == keepers[^1].Id ? TableAcceptorState.Missing : TableAcceptorState.Serving)));
+        await Awaiting.UntilAsync(async () => (await observer.GetTableStatusAsync(Token)).Voters.All(
+            voter => voter.State == (voter.Node == keepers[^1].Id ? TableVoterState.Missing : TableVoterState.Serving)));
         await Awaiting.UntilAsync(async () => (await CheckAsync(observer)).Status == HealthStatus.Degraded);
         var status = await observer.GetTableStatusAsync(Token);
         Assert.True(status.HasQuorum, status.ToString());
-        var missing = Assert.Single(status.Acceptors, acceptor => acceptor.State == TableAcceptorState.Missing);
+        var missing = Assert.Single(status.Voters, acceptor => acceptor.State == TableVoterState.Missing);
         Assert.Equal(keepers[^1].Id, missing.Node);
         Assert.Contains($"{missing.Address} is dead or unreachable", status.Diagnosis, StringComparison.Ordinal);
 
@@ -85,7 +86,7 @@ public sealed class TableHealthTests
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         var survivor = nodes[0];
         await Awaiting.UntilAsync(
-            async () => (await survivor.GetCoordinationStatusAsync(Token)) is { Diagnosis: "", Acceptors.Length: CoordinationNodes.Voters });
+            async () => (await survivor.GetCoordinationStatusAsync(Token)) is { Diagnosis: "", Voters.Length: CoordinationNodes.Voters });
         await Awaiting.UntilAsync(async () => (await CheckAsync(survivor)).Status == HealthStatus.Healthy);
         foreach (var node in nodes.Nodes.Skip(1).ToArray())
         {

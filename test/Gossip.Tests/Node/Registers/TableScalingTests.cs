@@ -22,7 +22,7 @@ public sealed class TableScalingTests : IAsyncDisposable
     public async Task Table_survives_replacing_all_nodes_and_scaling_down_to_one(bool isDurable)
     {
         await StartAsync(isDurable, 0, 1, 2);
-        await Awaiting.UntilAsync(async () => (await _nodes[2].GetTableStatusAsync(Token)).Acceptors.Length == First);
+        await Awaiting.UntilAsync(async () => (await _nodes[2].GetTableStatusAsync(Token)).Voters.Length == First);
         await WriteAsync("three");
         await StartAsync(isDurable, 3, 4, 5);
 

@@ -11,7 +11,6 @@ namespace Gossip.Tests.Node.Registers;
 public sealed class TableSuccessionTests : IAsyncDisposable
 {
     private const int Founders = 3;
-    private const int Needed = 2;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly LocalCluster _cluster = new();
@@ -33,16 +32,16 @@ public sealed class TableSuccessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Two_of_three_expected_nodes_bootstrap_one_table()
+    public async Task Three_initial_nodes_bootstrap_one_table()
     {
         var first = await FounderAsync(0);
         await Awaiting.UntilAsync(async () =>
-            (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 initial nodes are present, and 2 are needed", StringComparison.Ordinal));
+            (await first.GetTableStatusAsync(Token)).Diagnosis.Contains("1 of 3 initial nodes are present", StringComparison.Ordinal));
 
         var second = await FounderAsync(1);
+        var third = await FounderAsync(2);
         await Awaiting.UntilAsync(async () => (await second.GetTableStatusAsync(Token)).IsFounded && (await first.GetTableStatusAsync(Token)).IsFounded);
         await WriteAsync(first, "first");
-        var third = await FounderAsync(2);
         await WriteAsync(third, "third");
 
         var tables = await Task.WhenAll(new[] { first, second, third }.Select(HistoryIdAsync));
@@ -78,7 +77,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var addresses = await FreeAddressesAsync(Founders);
         var seeds = await Task.WhenAll(addresses.Select(address => SeedAsync(address, addresses)));
         await Awaiting.UntilAsync(async () =>
-            (await Task.WhenAll(seeds.Select(seed => seed.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: Founders }));
+            (await Task.WhenAll(seeds.Select(seed => seed.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Voters.Length: Founders }));
         var reader = await ReaderAsync(isDurable: false);
         await WriteAsync(reader, "before");
         Assert.Equal(["before"], await KeysAsync(reader));
@@ -100,7 +99,7 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         var seed = await SeedAsync(addresses[0], addresses);
         GossipNode[] others = [await _cluster.AddAsync(Voter), await _cluster.AddAsync(Voter)];
         await Awaiting.UntilAsync(async () =>
-            (await Task.WhenAll(others.Select(other => other.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Acceptors.Length: 3 }));
+            (await Task.WhenAll(others.Select(other => other.GetTableStatusAsync(Token)))).All(status => status is { IsVoter: true, Voters.Length: 3 }));
         await WriteAsync(others[0], "before");
         var before = await HistoryIdAsync(others[0]);
 
@@ -170,9 +169,9 @@ public sealed class TableSuccessionTests : IAsyncDisposable
         }
 
         await Awaiting.UntilAsync(async () => (await Task.WhenAll(voters.Select(voter => voter.GetTableStatusAsync(Token)))).All(
-            status => status is { IsVoter: true, Acceptors.Length: Founders }));
+            status => status is { IsVoter: true, Voters.Length: Founders }));
         var reader = await ReaderAsync(isDurable);
-        await Awaiting.UntilAsync(async () => (await reader.GetTableStatusAsync(Token)).Acceptors.Length == Founders);
+        await Awaiting.UntilAsync(async () => (await reader.GetTableStatusAsync(Token)).Voters.Length == Founders);
         return (voters, reader);
     }
 
@@ -211,9 +210,8 @@ public sealed class TableSuccessionTests : IAsyncDisposable
 
         options.Table = new TableOptions
         {
-            Founding = TableFounding.Expect,
-            Expect = Needed,
-            ExpectOf = Founders,
+            Founding = TableFounding.Seeds,
+            InitialNodes = Founders,
             DataDirectory = DirectoryOf(index, isDurable),
             OperationTimeout = Patience,
         };

@@ -20,17 +20,17 @@ public sealed class DeathReporterTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Silo_whose_process_has_ended_is_reported_at_once(bool reportDeaths)
+    public async Task Silo_whose_process_has_ended_is_reported_at_once(bool limitsPauses)
     {
         using var orleans = new Membership(isPaused: false);
-        await ReportAsync(orleans, reportDeaths, TimeSpan.FromHours(1), _ => orleans.Killed);
+        await ReportAsync(orleans, limitsPauses ? TimeSpan.FromHours(1) : null, _ => orleans.Killed);
     }
 
     [Fact]
-    public async Task Without_ReportDeaths_a_silent_silo_is_reported_only_after_its_end()
+    public async Task By_default_a_silent_silo_is_reported_only_after_its_end()
     {
         using var orleans = new Membership(isPaused: true);
-        await ReportAsync(orleans, reportDeaths: false, TimeSpan.Zero, async _ =>
+        await ReportAsync(orleans, pauseLimit: null, async _ =>
         {
             await orleans.WhenCheckedAsync();
             Assert.False(orleans.Killed.IsCompleted);
@@ -140,11 +140,11 @@ public sealed class DeathReporterTests
     }
 
     [Fact]
-    public async Task Silent_silo_is_reported_only_after_ReportDeathsAfter()
+    public async Task Silent_silo_is_reported_only_after_the_limit_of_a_test()
     {
         using var orleans = new Membership(isPaused: true);
         var pause = TimeSpan.FromSeconds(1);
-        Assert.InRange(await ReportAsync(orleans, reportDeaths: true, pause, _ => orleans.Killed), pause, TimeSpan.MaxValue);
+        Assert.InRange(await ReportAsync(orleans, pause, _ => orleans.Killed), pause, TimeSpan.MaxValue);
     }
 
     [Theory]
@@ -188,7 +188,7 @@ public sealed class DeathReporterTests
         {
             Providers.Configure(options, [voter.Address]);
             options.Table!.Votes = false;
-            (options.ReportDeaths, options.ReportDeathsAfter) = (true, TimeSpan.Zero);
+            options.PauseLimit = TimeSpan.Zero;
         });
         await reporter.Table.InitializeMembershipTable(true);
         var id = voter.Node.Id;
@@ -225,7 +225,7 @@ public sealed class DeathReporterTests
     {
         using var orleans = new Membership(isPaused: true, others: 2);
         await using var cluster = await Providers.StartAsync(1);
-        await using var reporter = await JoinAsync(cluster, static options => options.ReportDeathsAfter = TimeSpan.Zero);
+        await using var reporter = await JoinAsync(cluster, static options => options.PauseLimit = TimeSpan.Zero);
         await orleans.JoinAsync(reporter.Table);
 
         _ = reporter.Part<DeathReporter>().ReportAsync(orleans, Forgotten(reporter.Node), orleans.Silo);
@@ -264,7 +264,7 @@ public sealed class DeathReporterTests
         Assert.True(await table.InsertRow(row, (await table.ReadAll()).Version.Next()));
 
     /// <summary>Has a silo report the death of another one. Returns the time until the awaited end.</summary>
-    private static async Task<TimeSpan> ReportAsync(Membership orleans, bool reportDeaths, TimeSpan after, Func<Task, Task> end)
+    private static async Task<TimeSpan> ReportAsync(Membership orleans, TimeSpan? pauseLimit, Func<Task, Task> end)
     {
         await using var cluster = await Providers.StartAsync(1);
         await using var reporter = await JoinAsync(cluster, Configure);
@@ -286,11 +286,7 @@ public sealed class DeathReporterTests
         await end(reporter.Part<DeathReporter>().ReportAsync(orleans, view.Find(id)!, orleans.Silo)).WaitAsync(Token);
         return clock.Elapsed;
 
-        void Configure(GossipClusteringOptions options)
-        {
-            options.ReportDeaths = reportDeaths;
-            options.ReportDeathsAfter = after;
-        }
+        void Configure(GossipClusteringOptions options) => options.PauseLimit = pauseLimit;
     }
 
     /// <summary>Finds all ports refusing, and ends with its second check.</summary>

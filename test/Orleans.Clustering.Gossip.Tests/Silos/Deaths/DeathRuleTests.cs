@@ -134,7 +134,6 @@ public sealed class DeathRuleTests
     public void Rule_of_0_4_reports_a_paused_silo_but_not_after_a_partition()
     {
         Assert.Equal("6 Vote", Play(Earlier, Silent with { HearsOthers = false }, "A"));
-        Assert.Equal("6 Declaration", Play(Earlier with { NeedsNoVotes = true }, Silent, "A"));
         Assert.Equal("never", Play(Earlier, Silent, "A", failures: 3));
         Assert.Equal("26 Declaration", Play(Earlier, Silent with { Verdict = MemberVerdict.Unlisted }, "N", failures: 20));
     }
@@ -151,8 +150,6 @@ public sealed class DeathRuleTests
     [InlineData("DeathVotes=15s Distributed=true RangeLeaseDuration=00:00:45", 45, 45)]
     [InlineData("DeathVotes=15s Distributed=true RangeLeaseDuration=00:02:00", 60, 60)] // Orleans holds the other minute
     [InlineData("DeathVotes=15s Distributed=true RangeLeaseDuration=00:00:00", 15, 6)]
-    [InlineData("ProbeTimeout=00:00:30 ReportDeathsAfter=00:00:09", 9, 9)]
-    [InlineData("ReportDeaths=true", 6, 6)]
     public void Timeouts_follow_the_times_of_Orleans(string settings, int? ofSilence, int ofUnlisted)
     {
         var section = new ConfigurationBuilder().AddCommandLine(settings.Split(' ')).Build();
@@ -172,7 +169,7 @@ public sealed class DeathRuleTests
         var timeouts = OrleansTimeouts.Of(services.GetRequiredService<Microsoft.Extensions.Options.IOptions<GossipClusteringOptions>>().Value, services);
 
         Assert.Equal((ofSilence, ofUnlisted), (timeouts.OfSilence?.TotalSeconds, timeouts.OfUnlisted.TotalSeconds));
-        Assert.Equal(settings.Contains("ReportDeaths", StringComparison.Ordinal), timeouts.IgnoresPorts);
+        Assert.False(timeouts.IgnoresPorts);
     }
 
     [Theory]
@@ -184,28 +181,11 @@ public sealed class DeathRuleTests
         new GossipClusteringOptions
         {
             StopWithoutMajorityAfter = stopsAfter * TimeSpan.FromSeconds(1),
-            ReportDeathsAfter = TimeSpan.FromSeconds(6),
-        }.ReportDeaths);
-
-    [Theory]
-    [InlineData("InitializationTimeout=00:01:00", null, null)]
-    [InlineData("ReportDeaths=true", true, null)]
-    [InlineData("ReportDeathsAfter=00:00:06", null, 6d)]
-    public void Binder_of_dotnet_sets_only_the_options_that_have_a_key(string setting, bool? reports, double? after)
-    {
-        var options = new GossipClusteringOptions();
-
-        new ConfigurationBuilder().AddCommandLine([setting]).Build().Bind(options);
-
-        Assert.Equal((reports, after), (options.ConfiguredReportDeaths, options.ConfiguredReportDeathsAfter?.TotalSeconds));
-    }
+            PauseLimit = TimeSpan.FromSeconds(6),
+        }.MayReportSilence);
 
     [Fact]
-    public void Silo_on_web_links_reports_silence_only_on_request()
-    {
-        Assert.False(new GossipClusteringOptions { WebOnly = true }.ReportDeaths);
-        Assert.True(new GossipClusteringOptions { WebOnly = true, ReportDeaths = true }.ReportDeaths);
-    }
+    public void Silo_on_web_links_reports_no_silence() => Assert.False(new GossipClusteringOptions { WebOnly = true }.MayReportSilence);
 
     private static string Judge(DeathTimeouts timeouts, Sighting seen, PortAnswer ports, int seconds)
     {

@@ -57,7 +57,7 @@ public sealed class MajorityWatchTests
         var (spared, ended) = (new Errors(), new Errors());
         await using var silo = await StartAsync(whole, spared, Limit);
         await using var other = await StartAsync(single, ended, Limit);
-        await Awaiting.UntilAsync(async () => await silo.Node.GetTableStatusAsync(Token) is { Acceptors.Length: 3, Diagnosis: "" });
+        await Awaiting.UntilAsync(async () => await silo.Node.GetTableStatusAsync(Token) is { Voters.Length: 3, Diagnosis: "" });
 
         await whole.Handle(2).Node.StopAsync(new CancellationToken(canceled: true));
         await single.Handle(0).Node.StopAsync(new CancellationToken(canceled: true));
@@ -67,22 +67,19 @@ public sealed class MajorityWatchTests
     }
 
     [Theory]
-    [InlineData(5, 3, false, 3)]
-    [InlineData(5, 3, true, 3)]
-    [InlineData(20, 3, true, 4)] // ReportDeathsAfter is 6 s
-    [InlineData(20, 3, false, 18)]
-    [InlineData(5, 1, false, -2)] // no time is short enough
-    public void Longest_time_ends_a_silo_before_others_activate_its_grains(int probeTimeout, int missedProbes, bool reportDeaths, int seconds) => Assert.Equal(
+    [InlineData(5, 3, 3)]
+    [InlineData(20, 3, 18)]
+    [InlineData(5, 1, -2)] // no time is short enough
+    public void Longest_time_ends_a_silo_before_others_activate_its_grains(int probeTimeout, int missedProbes, int seconds) => Assert.Equal(
         TimeSpan.FromSeconds(seconds),
         MajorityWatch.GetMaxStopWithoutMajorityAfter(
-            new GossipClusteringOptions { ReportDeaths = reportDeaths },
             new ClusterMembershipOptions { ProbeTimeout = TimeSpan.FromSeconds(probeTimeout), NumMissedProbesLimit = missedProbes }));
 
     [Fact]
     public void Longest_time_follows_the_shortest_probe_timeout() => Assert.Equal(
         TimeSpan.FromSeconds(6),
         MajorityWatch.GetMaxStopWithoutMajorityAfter(
-            new GossipClusteringOptions(), new ClusterMembershipOptions { MinProbeTimeout = TimeSpan.FromSeconds(4) }));
+            new ClusterMembershipOptions { MinProbeTimeout = TimeSpan.FromSeconds(4) }));
 
     private static async Task<ProviderHandle> StartAsync(LocalCluster cluster, IFatalErrorHandler errors, TimeSpan? limit)
     {

@@ -88,7 +88,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
         _directProbeAt = table.Now + DirectProbeInterval;
         if (table.Routing.View.Find(target.Id) is { IsPresent: true } member && member.Instance == target)
         {
-            // An older peer may know no probes. Its acknowledgement shows that the direct path works.
+            // The acknowledgement also shows that the direct path works.
             _ = table.Host.Transport.TrySendFrame(member.Endpoint, Write(PathProbe.Challenge, isAckRequested: true));
         }
     }

@@ -9,7 +9,7 @@ public class InterestPageTests
     private const int Many = 100_000;
 
     private readonly InterestSet _set = new();
-    private readonly InterestRecipient _recipient = new(default, readsChanges: true);
+    private readonly InterestRecipient _recipient = new(default);
     private readonly Copy _copy = new();
     private long _entries;
 
@@ -97,12 +97,12 @@ public class InterestPageTests
                 }
             }
 
-            sent.Add(_set.NextPage(random.Next(2) == 0 ? _recipient : InterestRecipient.Asking(default, _copy.Position)));
+            sent.Add(_set.NextPage(random.Next(2) == 0 ? _recipient : new InterestRecipient(default, _copy.Position)));
             var page = sent[^(random.Next(3) == 0 ? random.Next(1, Math.Min(sent.Count, 20) + 1) : 1)];
             _copy.Apply(page);
             if (random.Next(4) > 0)
             {
-                _recipient.OnReply(page, _copy.Position, 0);
+                _recipient.OnReply(page, _copy.Position);
             }
 
             Assert.DoesNotContain(addedIn, pair => pair.Value <= _copy.Position.Version && !_copy.Interests.Contains(pair.Key));
@@ -136,58 +136,6 @@ public class InterestPageTests
             InterestPage.List(version, Enumerable.Range(first, Page).Select(static i => new Interest($"{i}", null)));
     }
 
-    [Theory]
-    [InlineData("users.{0}.mail", null, "users.>")]
-    [InlineData("{0}", null, ">")]
-    [InlineData("a.b.*.{0}", "g", "a.b.*.>")]
-    public void Node_without_pages_gets_a_cover_until_the_set_fits_again(string format, string? group, string cover)
-    {
-        var released = InterestRecipient.Asking(default, position: null);
-        var other = new Interest("jobs.*", group is null ? "workers" : null);
-        var many = Enumerable.Range(0, 3000).Select(i => new Interest(format.Replace("{0}", $"{i}", StringComparison.Ordinal), group)).ToArray();
-        Array.ForEach(many, interest => _set.Add(interest));
-        Assert.Equal([new Interest(cover, group)], Given());
-        _set.Add(other);
-        Assert.Equal([new Interest(cover, group), other], Given());
-        _set.Remove(other);
-        Assert.Equal([new Interest(cover, group)], Given());
-        Array.ForEach(many[1..], interest => _set.Remove(interest));
-        Assert.Equal([many[0]], Given());
-
-        HashSet<Interest> Given() => [.. _set.NextPage(released).Entries.Select(static entry => entry.Interest)];
-    }
-
-    [Fact]
-    public void Node_that_has_a_cover_gets_no_changes_before_the_exact_list()
-    {
-        for (var i = 0; i <= TopicLimits.MaxPageEntries; i++)
-        {
-            _set.Add(new Interest($"t.{i}", null));
-        }
-
-        Assert.Equal((0UL, false, 0), SendToReleased()); // asks whether it reads pages
-        Assert.Equal((1025UL, false, 1), SendToReleased());
-        _set.Remove(new Interest("t.0", null));
-        Assert.Equal((1026UL, false, 1024), SendToReleased());
-        _set.Remove(new Interest("t.1", null));
-        Assert.Equal((1027UL, true, 1), SendToReleased());
-
-        (ulong Version, bool IsChanges, int Entries) SendToReleased()
-        {
-            var page = _set.NextPage(_recipient);
-            _recipient.OnReply(page, position: null, page.Version);
-            return (page.Version, page.IsChanges, page.Entries.Length);
-        }
-    }
-
-    [Fact]
-    public void Cover_of_too_many_queue_groups_has_a_group_that_names_the_remedy()
-    {
-        var cover = new InterestCover(Enumerable.Range(0, 2000).Select(static i => new Interest("t", $"g{i}")).Append(new Interest("u", null)));
-        var read = InterestFormat.Read(InterestFormat.Encode(InterestPage.List(1, cover.Interests)).Encoded.Span);
-        Assert.Equal([new Interest("u", null), new Interest(">", InterestCover.OverflowGroup)], read!.Entries.Select(static entry => entry.Interest));
-    }
-
     private void CatchUp()
     {
         for (var pages = 0; _copy.Position.Version < _set.Version; pages++)
@@ -202,7 +150,7 @@ public class InterestPageTests
         var page = InterestFormat.Read(InterestFormat.Encode(_set.NextPage(_recipient)).Encoded.Span)!;
         _entries += page.Entries.Length;
         _copy.Apply(page);
-        _recipient.OnReply(page, _copy.Position, 0);
+        _recipient.OnReply(page, _copy.Position);
     }
 
     private sealed class Copy : InterestCopy

@@ -23,7 +23,9 @@ public class InterestTests
         Assert.Equal((2UL, 2), (set.Version, set.Count)); // one is left
         set.Remove(new Interest("a", null));
         Assert.Equal((3UL, 1), (set.Version, set.Count));
-        Assert.Equal([new InterestChange(new Interest("a", "g"), IsWithdrawn: false)], set.NextPage(InterestRecipient.Asking(Bob, position: null)).Entries);
+        Assert.Equal(
+            [("g", false), (null, true)],
+            set.NextPage(new InterestRecipient(Bob)).Entries.TakeLast(2).Select(static change => (change.Interest.Group, change.IsWithdrawn)));
     }
 
     [Fact]
@@ -50,7 +52,7 @@ public class InterestTests
             large.Add(new Interest($"{i}.".PadRight(TopicPattern.MaxBytes, 'x'), new string('g', TopicLimits.MaxGroupBytes)));
         }
 
-        var page = large.NextPage(InterestRecipient.Asking(Bob, default(InterestPosition)));
+        var page = large.NextPage(new InterestRecipient(Bob, default(InterestPosition)));
         var encoded = InterestFormat.Encode(page).Encoded;
         Assert.InRange(encoded.Length, TopicLimits.MaxPageBytes * 9 / 10, TopicLimits.MaxPageBytes);
         Assert.Equal(page.Entries, InterestFormat.Read(encoded.Span)!.Entries);
@@ -95,7 +97,7 @@ public class InterestTests
         Assert.Equal(4UL, known.PositionOf(Ann).Version);
         Assert.Equal([0, 1, 1], new[] { "a", "b", "c" }.Select(topic => Match(known, topic).Length));
 
-        void Send(ulong after) => known.Apply(Ann, set.NextPage(InterestRecipient.Asking(Bob, new InterestPosition(after))));
+        void Send(ulong after) => known.Apply(Ann, set.NextPage(new InterestRecipient(Bob, new InterestPosition(after))));
     }
 
     [Fact]

@@ -2,11 +2,12 @@ using System.Net;
 using Gossip.Node;
 using Gossip.Primitives;
 using Gossip.Tests.Hostile;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Gossip.Tests.Primitives.Addresses;
 
-public sealed class NetworkRangeTests
+public sealed class NetworkTextTests
 {
     [Theory]
     [InlineData("10.0.0.0/8", "10.255.1.2", true)]
@@ -24,24 +25,28 @@ public sealed class NetworkRangeTests
     [InlineData("2001:db8::1", "2001:db8::1", true)]
     [InlineData("2001:db8::1/128", "2001:db8::2", false)]
     public void Network_contains_only_its_own_addresses(string network, string address, bool expected) =>
-        Assert.Equal(expected, NetworkRange.Parse(network).Contains(NodeEndpoint.From(IPAddress.Parse(address), 7)));
+        Assert.Equal(
+            expected, new NetworkGate([network], TimeProvider.System, NullLogger.Instance).SourceFilter!(NodeEndpoint.From(IPAddress.Parse(address), 7)));
 
     [Theory]
-    [InlineData("", "is not a network")]
-    [InlineData("example.org/8", "host name")]
-    [InlineData("10.0.0.0/", "0 to 32")]
-    [InlineData("10.0.0.0/33", "0 to 32")]
-    [InlineData("10.0.0.0/-1", "0 to 32")]
-    [InlineData("fd00::/129", "0 to 128")]
-    [InlineData("fe80::1%3/64", "zone")]
-    [InlineData("10.1.2.3/8", "10.0.0.0/8")]
-    [InlineData("192.168/16", "192.168.0.0/16")]
-    [InlineData("10/8", "all four numbers")]
-    [InlineData("010.0.0.0/8", "without leading zeros")]
-    [InlineData("fd00::1/8", "fd00::/8")]
-    public void Invalid_network_is_refused_with_a_hint(string network, string hint)
+    [InlineData("")]
+    [InlineData("example.org/8")]
+    [InlineData("10.0.0.0/")]
+    [InlineData("10.0.0.0/33")]
+    [InlineData("10.0.0.0/-1")]
+    [InlineData("fd00::/129")]
+    [InlineData("fe80::1%3/64")]
+    [InlineData("10.1.2.3/8")]
+    [InlineData("192.168/16")]
+    [InlineData("10/8")]
+    [InlineData("010.0.0.0/8")]
+    [InlineData("fd00::1/8")]
+    [InlineData("10.0.0.0")]
+    [InlineData("192.168")]
+    [InlineData("fd00::")]
+    public void Invalid_network_is_refused_with_a_hint(string network)
     {
-        Assert.Contains(hint, Assert.Throws<GossipAddressException>(() => NetworkRange.Parse(network)).Message, StringComparison.Ordinal);
+        Assert.Contains("as in 10.0.0.0/8", Assert.Throws<GossipAddressException>(() => NetworkText.Parse(network)).Message, StringComparison.Ordinal);
         var failure = Assert.Single(GossipOptionsValidator.Check(new GossipOptions { AllowedNetworks = { network } }));
         Assert.StartsWith("AllowedNetworks: ", failure, StringComparison.Ordinal);
     }
@@ -55,8 +60,8 @@ public sealed class NetworkRangeTests
         {
             try
             {
-                var range = NetworkRange.Parse(text);
-                Assert.True(range.Contains(new NodeEndpoint(range.Prefix, 1)));
+                var range = NetworkText.Parse(text);
+                Assert.True(range.Contains(range.BaseAddress));
                 taken++;
             }
             catch (GossipAddressException)

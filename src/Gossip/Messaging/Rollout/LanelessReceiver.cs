@@ -4,16 +4,16 @@ using Gossip.Wire;
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Receives reliable messages, requests and answers in the format of version 0.1. In that format, each message carries its own target and sequence number.
+/// Receives reliable messages and requests without a lane, as 0.12 sends them to a client whose features it lacks. Each has its own target and number.
 /// Messages can arrive out of order, so those for ordered handlers wait here for their predecessors. Thread-safe.
 /// </summary>
-internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, MessageIntake intake, MessagingCounters counters) : IFallbackReceiver
+internal sealed class LanelessReceiver(INodeContext host, MessageIntake intake, MessagingCounters counters)
 {
     /// <summary>The bytes added to the size of each held message, so that the limit of bytes also limits the number of tiny messages.</summary>
     private const int HeldOverhead = 512;
 
     private readonly Lock _gate = new();
-    private readonly LruCache<NodeInstance, LegacyInbox> _inboxes = new(DeliveryWindows.DefaultCapacity, static () => new LegacyInbox());
+    private readonly LruCache<NodeInstance, LanelessInbox> _inboxes = new(DeliveryWindows.DefaultCapacity, static () => new LanelessInbox());
 
     public bool TryHandle(MessageKind kind, in MessageOrigin origin, ReadOnlySpan<byte> source)
     {
@@ -21,9 +21,6 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         {
             case MessageKind.Envelope when Envelope.TryReadLong(source, out var envelope):
                 OnEnvelope(origin, envelope, source);
-                return true;
-            case MessageKind.Receipt or MessageKind.Reply when AnswerFields.TryRead(source, out var fields):
-                OnAnswer(kind, origin.Sender, fields);
                 return true;
             case MessageKind.Cancel when DeliveryAddress.TryRead(source, out var address):
                 if (address.Target == host.Self)
@@ -34,33 +31,20 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
                 return true;
             default:
                 // A known kind gets here only if it is malformed. Other kinds belong to later versions, and are ignored.
-                return kind is not (MessageKind.Envelope or MessageKind.Receipt or MessageKind.Reply or MessageKind.Cancel);
+                return kind is not (MessageKind.Envelope or MessageKind.Cancel);
         }
     }
 
     /// <summary>Refuses the held messages. Call it after <see cref="MessageIntake.BeginStop"/>, from which time no message is held.</summary>
     public void RefuseHeld()
     {
-        LegacyInbox[] inboxes;
+        LanelessInbox[] inboxes;
         lock (_gate)
         {
             inboxes = [.. _inboxes.Values];
         }
 
         Array.ForEach(inboxes, inbox => RefuseHeld(inbox, static _ => true, Refusal.Stopping));
-    }
-
-    private void OnAnswer(MessageKind kind, NodeInstance from, in AnswerFields fields)
-    {
-        var mode = kind == MessageKind.Reply ? MessageMode.Request : MessageMode.Reliable;
-        var count = kind == MessageKind.Reply ? 1 : fields.Count;
-        for (var i = 0; i < count && fields.Address.Target == host.Self; i++)
-        {
-            if (sender.FindAnswered(from, mode, fields.Address.Sequence + (ulong)i, fields.IsWrongGeneration) is { } call)
-            {
-                sender.OnAnswer(call, intake.ToAnswer(kind, fields, from), fields.IsWrongGeneration);
-            }
-        }
     }
 
     private void OnEnvelope(in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source)
@@ -90,7 +74,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         answers.ForEach(static answer => answer.Send(mayDefer: false));
     }
 
-    private void Accept(LegacyInbox inbox, in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source, List<AnswerPath> answers)
+    private void Accept(LanelessInbox inbox, in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source, List<AnswerPath> answers)
     {
         var sequence = envelope.Address.Sequence;
         if (envelope.Mode == MessageMode.Request)
@@ -127,7 +111,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         Release(inbox, ulong.MaxValue, answers);
     }
 
-    private void AcceptNew(LegacyInbox inbox, in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source, bool isLate)
+    private void AcceptNew(LanelessInbox inbox, in MessageOrigin origin, in Envelope envelope, ReadOnlySpan<byte> source, bool isLate)
     {
         var sequence = envelope.Address.Sequence;
         var isInOrder = !isLate && inbox.IsComplete(sequence);
@@ -154,7 +138,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
     }
 
     /// <summary>Passes on, in order, the held messages up to a number whose predecessors have all arrived.</summary>
-    private void Release(LegacyInbox inbox, ulong upTo, List<AnswerPath> answers)
+    private void Release(LanelessInbox inbox, ulong upTo, List<AnswerPath> answers)
     {
         while (inbox.Held.Count > 0)
         {
@@ -169,7 +153,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         }
     }
 
-    private void RefuseHeld(LegacyInbox inbox, Func<ulong, bool> isRefused, string reason)
+    private void RefuseHeld(LanelessInbox inbox, Func<ulong, bool> isRefused, string reason)
     {
         List<AnswerPath> answers = [];
         lock (inbox.Gate)
@@ -184,7 +168,7 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         answers.ForEach(static answer => answer.Send(mayDefer: false));
     }
 
-    private MessageOrigin TakeHeld(LegacyInbox inbox, ulong sequence, List<AnswerPath> answers, out Envelope envelope)
+    private MessageOrigin TakeHeld(LanelessInbox inbox, ulong sequence, List<AnswerPath> answers, out Envelope envelope)
     {
         var held = inbox.Held[sequence];
         inbox.Held.Remove(sequence);
@@ -195,9 +179,9 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         return held.Origin;
     }
 
-    private LegacyInbox InboxOf(NodeInstance node)
+    private LanelessInbox InboxOf(NodeInstance node)
     {
-        LegacyInbox? inbox, evicted;
+        LanelessInbox? inbox, evicted;
         lock (_gate)
         {
             inbox = _inboxes.GetOrCreate(node, out evicted);
@@ -211,9 +195,9 @@ internal sealed class LegacyReceiver(INodeContext host, LegacySender sender, Mes
         return inbox;
     }
 
-    private MessageOrigin WithAnswerPath(in MessageOrigin origin, LegacyInbox? inbox, List<AnswerPath> answers)
+    private MessageOrigin WithAnswerPath(in MessageOrigin origin, LanelessInbox? inbox, List<AnswerPath> answers)
     {
-        answers.Add(new LegacyAnswer(host, origin.Sender, origin.Connection!, inbox));
+        answers.Add(new LanelessAnswer(host, origin.Sender, origin.Connection!, inbox));
         return origin with { Answers = answers[^1] };
     }
 }

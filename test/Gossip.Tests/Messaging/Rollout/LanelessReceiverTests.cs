@@ -4,11 +4,11 @@ using Gossip.Tests.Node;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Messaging.Legacy;
+namespace Gossip.Tests.Messaging.Rollout;
 
-/// <summary>Single packets in the format of version 0.1, in orders that the tests choose.</summary>
+/// <summary>Single packets without a lane, in orders that the tests choose.</summary>
 [Virtual]
-public sealed class LegacyReceiverTests
+public sealed class LanelessReceiverTests
 {
     private const int Ordered = MessagingCluster.Type;
     private const int Unordered = Ordered + 1;
@@ -19,11 +19,11 @@ public sealed class LegacyReceiverTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly MessagingCluster _cluster = MessagingCluster.Of(
-        2, options: new MessagingOptions { HandlerBytes = HandlerBytes, MaxMessageBytes = HandlerBytes }, hasLanes: false);
+        2, options: new MessagingOptions { HandlerBytes = HandlerBytes, MaxMessageBytes = HandlerBytes });
     private readonly ConcurrentQueue<ulong> _handled = [];
     private readonly ConcurrentQueue<(ulong Sequence, SendOutcome Outcome, string? Error)> _receipts = [];
 
-    public LegacyReceiverTests()
+    public LanelessReceiverTests()
     {
         Receiver.Messages.Handle(Ordered, NoteAsync, new HandlerOptions { Ordering = MessageOrdering.BySender });
         Receiver.Messages.Handle(ByHeader, NoteAsync, new HandlerOptions { Ordering = MessageOrdering.ByHeader("key") });

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 /// The messages and requests that have arrived from one sender. Detects duplicates, remembers outcomes, and holds back messages that overtook earlier ones. A
 /// retry always falls inside the window, because a sender never gets a whole window ahead of a message that it may still retry. Guarded by <see cref="Gate"/>.
 /// </summary>
-internal sealed class LegacyInbox
+internal sealed class LanelessInbox
 {
     private const int Size = DeliveryWindows.Size;
 

@@ -9,7 +9,7 @@ namespace Gossip.Messaging;
 /// <param name="to">The sender of the message.</param>
 /// <param name="connection">The connection on which the message arrived.</param>
 /// <param name="inbox">Remembers the outcome for duplicates of the message. Null if the outcome is not to be remembered.</param>
-internal sealed class LegacyAnswer(INodeContext host, NodeInstance to, ITransportConnection connection, LegacyInbox? inbox) : AnswerPath
+internal sealed class LanelessAnswer(INodeContext host, NodeInstance to, ITransportConnection connection, LanelessInbox? inbox) : AnswerPath
 {
     private byte[]? _packet;
     private int _size;
