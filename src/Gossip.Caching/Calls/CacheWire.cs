@@ -73,7 +73,7 @@ internal readonly partial record struct CacheReply(
 /// <summary>Turns the cache's messages into payloads. They are protobuf, and readers skip fields that they do not know.</summary>
 internal static class CacheWire
 {
-    /// <summary>The type of a <see cref="NodeStatus"/>. It must have no request handler, or a cache of version 0.3 would wait for this node.</summary>
+    /// <summary>The type of a <see cref="NodeStatus"/>.</summary>
     public const int StatusType = 120;
 
     /// <summary>The type of requests that are answered on the thread that reads from the network.</summary>

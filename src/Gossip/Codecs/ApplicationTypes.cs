@@ -21,6 +21,9 @@ internal static class ApplicationTypes
 
     public static bool IsClass(Type type) => !TypeNames.IsOfFramework(type) && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
 
+    /// <summary>Whether this program has a class with the number of a name.</summary>
+    public static bool IsKnown(Type wanted, int number) => Find(wanted, number) is not null;
+
     /// <summary>Gets the class of a name's number if it is derived from the wanted type, and otherwise null.</summary>
     /// <exception cref="PayloadException">The class is an unrelated type of the application.</exception>
     public static Type? FindDerived(Type wanted, int number) => Relate(wanted, Find(wanted, number));

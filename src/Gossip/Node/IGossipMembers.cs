@@ -73,7 +73,7 @@ public interface IGossipMembers
     /// <param name="member">The member.</param>
     /// <param name="cancellationToken">Cancels the wait. The member may still leave.</param>
     /// <returns>A task that completes when the member has agreed, or is already leaving. <see cref="View"/> shows when it has left.</returns>
-    /// <exception cref="RequestException">The member does not allow it, runs an earlier release, or cannot be reached.</exception>
+    /// <exception cref="RequestException">The member does not allow it, or cannot be reached.</exception>
     /// <exception cref="GossipStateException">This node is not running.</exception>
     Task RequestLeaveAsync(NodeId member, CancellationToken cancellationToken = default);
 

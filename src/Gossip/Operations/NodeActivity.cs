@@ -58,7 +58,7 @@ public sealed partial record NodeActivity
     [Field(15)]
     public bool AwaitsTable { get; init; }
 
-    /// <summary>Whether the node knows a table or a lock store, or has the damaged files of one. False before 0.11.</summary>
+    /// <summary>Whether the node knows a table or a lock store, or has the damaged files of one.</summary>
     [Field(16)]
     public bool KnowsTable { get; init; }
 

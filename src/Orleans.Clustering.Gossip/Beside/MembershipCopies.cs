@@ -22,7 +22,7 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
 
     private bool IsRefused => _refusedAt is { } time && TimeProvider.System.GetElapsedTime(time) < RefusalPause;
 
-    /// <summary>Gets the latest copy. Returns null if no silo has the grain, as before version 0.6, or if a call filter refuses the call.</summary>
+    /// <summary>Gets the latest copy. Returns null if no silo has the grain, or if a call filter refuses the call.</summary>
     /// <param name="alive">The silos that gossip calls alive. Any other one may be cut off, so the next call avoids it.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<MembershipCopy?> FetchAsync(IReadOnlySet<SiloAddress> alive, CancellationToken cancellationToken)

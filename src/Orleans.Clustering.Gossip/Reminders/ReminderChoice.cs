@@ -5,7 +5,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Says which reminder provider a silo uses, without creating any. Ask it only after the container is built.</summary>
 internal sealed class ReminderChoice(IServiceCollection services)
 {
-    /// <summary>The metadata key of a silo's <see cref="ReminderHome"/>. Silos without reminders, and those before version 0.6, lack it.</summary>
+    /// <summary>The metadata key of a silo's <see cref="ReminderHome"/>. Silos without reminders lack it.</summary>
     private const string HomeKey = "orleans.reminders";
 
     /// <summary>Whether the provider that was registered last, which Orleans uses, is that of this package.</summary>

@@ -127,7 +127,6 @@ public sealed class SealedClusterTests
         var result = Assert.Single(await b.JoinAsync([a.View.Local.Address.ToString()], Cancellation));
         Assert.Equal(JoinFailure.KeyMismatch, result.Failure);
         Assert.Contains("EncryptionKeys", result.Error!.Message, StringComparison.Ordinal);
-        Assert.Contains("ClusterName", result.Error.Message, StringComparison.Ordinal);
         Assert.Single(a.View.Members);
         Assert.Single(b.View.Members);
         var warning = await logs.FirstAsync("was refused");

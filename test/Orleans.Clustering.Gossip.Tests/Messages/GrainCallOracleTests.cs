@@ -59,7 +59,7 @@ public sealed class GrainCallOracleTests
         {
             await CheckAsync(new Carrying<T>(value), isStored);
             await CheckAsync(new List<Carrying<T>> { new(value) }, isStored);
-            await CheckAsync(value, isStored);
+            await CheckAsync(value, isStored && value is not short); // the store keeps a whole number as text, for increments
         }
 
         async Task CheckAsync<T>(T value, bool isStored)

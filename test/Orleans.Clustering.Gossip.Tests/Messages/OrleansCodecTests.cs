@@ -44,6 +44,19 @@ public sealed class OrleansCodecTests
     }
 
     [Fact]
+    public void Type_with_a_number_is_read_from_another_programs_class_but_not_from_another_type()
+    {
+        var renamed = _silo.Encode(new Shape("red")).Payload.Encoded.ToArray();
+        renamed[0] ^= 1;
+        var reader = ValueNode.Silo().Types;
+        reader.Register<Shape>(200);
+
+        Assert.Equal(new Shape("red"), reader.Decode<Shape>(new MessagePayload(PayloadKind.Orleans, renamed)));
+        Assert.Throws<PayloadException>(() => reader.Decode<Shape>(_silo.Encode(new Hidden { Text = "red" }).Payload));
+        Assert.Throws<PayloadException>(() => _silo.Decode<Shape>(new MessagePayload(PayloadKind.Orleans, renamed)));
+    }
+
+    [Fact]
     public void Member_without_an_id_is_in_no_message()
     {
         var sent = _silo.Encode(new Login { User = "ann", Password = "hunter2", WithoutId = 7 }).Payload;

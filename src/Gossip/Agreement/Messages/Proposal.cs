@@ -10,7 +10,7 @@ namespace Gossip.Agreement;
 /// <param name="Register">The incarnation of the register that the client uses. A proposer of any other register refuses the change. Empty if unknown.</param>
 /// <param name="After">
 /// The <see cref="RegisterValue.Serial"/> of a value that was chosen before any attempt could apply the change. The proposer refuses the change if a later
-/// result has been forgotten. Null if the client has an older library version, whose changes are not checked.
+/// result has been forgotten. A change without one is not checked.
 /// </param>
 /// <param name="Questions">With an empty change: questions to answer from the chosen value, in place of the delta.</param>
 [WireMessage]

@@ -84,7 +84,7 @@ public interface IGossipLocks
     /// former leader stays a candidate, and leads again if no other node is waiting.
     /// </returns>
     /// <exception cref="RequestException">
-    /// The leader does not allow it, runs an earlier release, or cannot be reached. Also thrown if the name is held as a lock.
+    /// The leader does not allow it, or cannot be reached. Also thrown if the name is held as a lock.
     /// </exception>
     /// <inheritdoc cref="FindAsync" path="/exception"/>
     Task<LockHolder?> RequestHandOverAsync(string name, NodeId next = default, CancellationToken cancellationToken = default);

@@ -17,7 +17,7 @@ internal sealed class SiloManifests(IClusterManifestProvider manifests, GrainInt
     private readonly ConcurrentDictionary<Type, (GrainInterfaceType Type, ushort Version)> _newestInterfaces = new();
     private readonly ConcurrentDictionary<Type, string[]> _neededShapes = new();
 
-    /// <summary>Whether a silo calls <c>AddGossipPlacement</c>, in version 0.7 or later.</summary>
+    /// <summary>Whether a silo calls <c>AddGossipPlacement</c>.</summary>
     public bool PublishesShapes(SiloAddress silo) => Find(silo) is { } manifest && manifest.Interfaces.ContainsKey(ShapesHolder);
 
     /// <summary>Gets the interface of a grain that has the highest version. The version is 0 if no interface has one.</summary>
