@@ -21,7 +21,7 @@ internal static partial class ValueText
 
     private static string ContentOf(object value) => value switch
     {
-        string text => text,
+        string or bool => $"{value}",
         byte[] bytes => Convert.ToHexString(bytes),
         DateTime or DateTimeOffset => $"{value:o}",
         IFormattable scalar => scalar.ToString(null, CultureInfo.InvariantCulture),
