@@ -26,6 +26,7 @@ public sealed class LimitTests(NodeImage image) : ContainerTest(image)
     {
         var cluster = await StartAsync(Founders, static builder => builder
             .WithEnvironment("Gossip__Table__DataDirectory", $"{DataFolder}/table")
+            .WithEnvironment("Gossip__Table__AcceptLoss", "true") // the small disk is in memory
             .WithCreateParameterModifier(static container => container.HostConfig!.Tmpfs = new Dictionary<string, string>(StringComparer.Ordinal)
             {
                 [DataFolder] = $"size={(container.Hostname == "node-0" ? SmallDisk : LargeDisk)}",
