@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node;
 
-/// <summary>Whom a send reaches, and when it counts as a success.</summary>
+/// <summary>Tests which handlers get a message, and when a send succeeds.</summary>
 [Virtual]
 public sealed class SendRuleTests
 {
