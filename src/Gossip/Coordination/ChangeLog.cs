@@ -74,6 +74,13 @@ internal sealed class ChangeLog
         return areAllCurrent ? rebuilt.Concat(kept) : null;
     }
 
+    /// <summary>Gets spans that cover all keys which have changed after a version. Returns null if some are not known.</summary>
+    public IEnumerable<KeySpan>? KeysSince(long version)
+    {
+        var kept = After(version).Select(static change => new KeySpan(change.Key));
+        return version >= StartVersion ? kept : _dropped?.KeysSince(version)?.Concat(kept);
+    }
+
     /// <summary>Adds a change.</summary>
     /// <param name="change">The change.</param>
     /// <param name="replaced">

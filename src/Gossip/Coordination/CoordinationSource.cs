@@ -10,9 +10,6 @@ internal delegate ValueTask<ICoordination> CoordinationSource(CancellationToken 
 
 internal static class CoordinationSourceExtensions
 {
-    /// <summary>The delay before retrying a read that no majority of the voters answered.</summary>
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
-
     /// <inheritdoc cref="ICoordinationReader.ReadAsync"/>
     public static async ValueTask<ReadAnswer> ReadAsync(this CoordinationSource source, ReadQuestion question, CancellationToken cancellationToken) =>
         await (await source(cancellationToken).ConfigureAwait(false)).ReadAsync(question, cancellationToken).ConfigureAwait(false);
@@ -25,35 +22,15 @@ internal static class CoordinationSourceExtensions
     public static Task<ClusterView> WaitUntilStartedAsync(this INodeContext node, Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
         node.Views.WaitForAsync(view => view.Version > 0 && condition(view), cancellationToken);
 
-    /// <summary>
-    /// Watches as <see cref="ICoordination.WatchAsync"/> does, but can begin before the node has started, and before the cluster has any voters.
-    /// </summary>
+    /// <summary>Watches as <see cref="ICoordination.WatchAsync"/> does, but can begin before the node has started.</summary>
     public static async IAsyncEnumerable<ReadAnswer> WatchAsync(
         this CoordinationSource source, INodeContext node, Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await node.WaitUntilStartedAsync(static _ => true, cancellationToken).ConfigureAwait(false);
-        while (!await IsAvailableAsync(source, cancellationToken).ConfigureAwait(false))
-        {
-            await Task.Delay(RetryDelay, node.TimeProvider, cancellationToken).ConfigureAwait(false);
-        }
-
         var coordination = await source(cancellationToken).ConfigureAwait(false);
         await foreach (var answer in coordination.WatchAsync(ask, cancellationToken).ConfigureAwait(false))
         {
             yield return answer;
-        }
-    }
-
-    private static async ValueTask<bool> IsAvailableAsync(CoordinationSource source, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await source.ReadAsync(new ReadQuestion(ReadKind.Version), cancellationToken).ConfigureAwait(false);
-            return true;
-        }
-        catch (CoordinationUnavailableException)
-        {
-            return false;
         }
     }
 }

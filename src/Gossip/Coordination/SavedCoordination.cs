@@ -79,8 +79,10 @@ internal readonly partial record struct SavedCoordination(
         {
             Leases = Leases.ToImmutableSortedDictionary(static lease => lease.Key, lease => lease.Value with { Requests = requests[lease.Key].ToImmutable() }),
             Locks = Locks,
+            Names = SortedNames.Empty.Union(Locks.Keys),
             Watching = [.. Leases.Where(static lease => lease.Value.Watches).Select(static lease => lease.Key)],
             Grants = grants.ToImmutable(),
+            Changed = new HolderChanges(Version),
             Bytes = bytes + Leases.Values.Sum(LockTable.SizeOf),
             IsPaused = Pause > TimeSpan.Zero,
         };

@@ -139,7 +139,7 @@ public sealed class CoordinationHostingTests
                     isHalf.SetResult();
                 }
 
-                await foreach (var answer in host.WatchAsync(static () => new ReadQuestion(ReadKind.Entries), Token))
+                await foreach (var answer in host.Watches.WatchAsync(static () => new ReadQuestion(ReadKind.Entries), Token))
                 {
                     Assert.Equal("color", Assert.Single(answer.Entries).Key);
                 }

@@ -200,6 +200,7 @@ public class WireDocumentTests
             Holders = [new("a", new(node, 1), "b", 1, true)],
             ReplacesChanges = true,
             Next = question,
+            Summary = new([new("a", "b")], [new("a", true)], true),
         };
         AcceptorRequest[] requests =
         [

@@ -14,11 +14,16 @@ internal sealed record LockTable
     /// <summary>The locks by name.</summary>
     public ImmutableSortedDictionary<string, LockState> Locks { get; init; } = ImmutableSortedDictionary.Create<string, LockState>(StringComparer.Ordinal);
 
+    /// <summary>The keys of <see cref="Locks"/>, because that dictionary cannot find the start of a prefix. Not stored.</summary>
+    public ImmutableSortedSet<string> Names { get; init; } = SortedNames.Empty;
+
     /// <summary>The numbers of the leases whose nodes receive change notifications. Computed from <see cref="Leases"/>, so it is not stored.</summary>
     public ImmutableSortedSet<long> Watching { get; init; } = [];
 
     /// <summary>All locks that are held. Computed from <see cref="Locks"/>, so it is not stored.</summary>
     public ImmutableSortedSet<LockGrant> Grants { get; init; } = [];
+
+    public HolderChanges Changed { get; init; } = HolderChanges.Unknown;
 
     /// <summary>The size in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it.</summary>
     public int Bytes { get; init; }
@@ -51,7 +56,7 @@ internal sealed record LockTable
     public static int SizeOf(LockRequest request) => CoordinationLimits.Overhead + request.Unknown.Length;
 
     public LockTable AddLease(NodeLease lease, long number) =>
-        (this with { Leases = Leases.Add(number, lease), Bytes = Bytes + SizeOf(lease) }).Watch(number, lease.Watches);
+        (this with { Leases = Leases.Add(number, lease), Changed = Changed.BeginAt(number), Bytes = Bytes + SizeOf(lease) }).Watch(number, lease.Watches);
 
     /// <summary>Records whether the node that owns a lease receives change notifications.</summary>
     public LockTable Watch(long lease, bool watches) => this with
@@ -72,6 +77,7 @@ internal sealed record LockTable
         {
             Leases = Leases.SetItem(request.Lease, lease with { Requests = lease.Requests.Add(request.Number, (name, position)) }),
             Locks = Locks.SetItem(name, state with { Waiting = state.Waiting.Add(position, request) }),
+            Names = existing is null ? Names.Add(name) : Names,
             Bytes = Bytes + SizeOf(request) + (existing is null ? SizeOf(name, state) : 0),
         };
         return table.GrantInOrder(name, ref version);
@@ -105,7 +111,9 @@ internal sealed record LockTable
         {
             Leases = Leases.SetItem(lease, nodeLease with { Requests = nodeLease.Requests.Remove(request) }),
             Locks = state.IsEmpty ? Locks.Remove(claim.Lock) : Locks.SetItem(claim.Lock, state),
+            Names = state.IsEmpty ? Names.Remove(claim.Lock) : Names,
             Grants = isHeld ? Grants.Remove(new LockGrant(claim.Key)) : Grants,
+            Changed = isHeld ? Changed.Add(version, claim.Lock) : Changed,
             Bytes = Bytes - SizeOf(removed) - (state.IsEmpty ? SizeOf(claim.Lock, state) : 0),
         };
         if (state.IsEmpty)
@@ -205,6 +213,7 @@ internal sealed record LockTable
             Leases = Leases.SetItem(request.Lease, lease with { Requests = lease.Requests.SetItem(request.Number, (name, token)) }),
             Locks = Locks.SetItem(name, state with { Holders = state.Holders.Add(token, request), Waiting = state.Waiting.Remove(position) }),
             Grants = Grants.Add(new LockGrant(token, request.Lease, request.Number, HasWaited: token > position + 1)),
+            Changed = Changed.Add(token, name),
         };
     }
 }

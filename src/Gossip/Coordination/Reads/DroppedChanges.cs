@@ -66,6 +66,21 @@ internal sealed class DroppedChanges(long startVersion)
         return changed;
     }
 
+    /// <summary>Gets spans that cover all keys whose changes after a version were dropped. Returns null if some are not known.</summary>
+    public List<KeySpan>? KeysSince(long version)
+    {
+        if (version < startVersion)
+        {
+            return null;
+        }
+
+        lock (_gate)
+        {
+            var changed = _ranges.Where(range => range.Latest > version);
+            return [.. changed.Select(static range => range.First == range.Last ? new KeySpan(range.First) : new KeySpan(range.First, range.Last))];
+        }
+    }
+
     private int FirstNotBefore(string key)
     {
         var low = 0;

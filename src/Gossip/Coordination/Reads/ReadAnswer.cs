@@ -31,6 +31,10 @@ internal sealed partial record ReadAnswer(
     [Field(8)]
     public ReadQuestion? Next { get; init; }
 
+    /// <summary>For <see cref="ReadKind.Summary"/>: what has changed, or null if that is not known.</summary>
+    [Field(9)]
+    public ChangeSummary? Summary { get; init; }
+
     [Field(5)]
     private IEnumerable<(bool IsCurrent, StoredChange Change)> EncodedChanges
     {

@@ -10,7 +10,7 @@ namespace Gossip.Coordination;
 /// <param name="Key">The key, the name of the lock, or the prefix of either.</param>
 [WireMessage(RefusesUnknown = true)]
 internal sealed partial record ReadQuestion(
-    [Field(1, Max = (long)ReadKind.Holders)] ReadKind Kind, [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes + 1)] string Key = "") : IQuestion
+    [Field(1, Max = (long)ReadKind.Summary)] ReadKind Kind, [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes + 1)] string Key = "") : IQuestion
 {
     /// <summary>The size at which a page is complete. Encoding it takes a few milliseconds, so it barely delays voting.</summary>
     public const int PageBytes = 256 * 1024;
@@ -44,6 +44,9 @@ internal sealed partial record ReadQuestion(
     /// <summary>For a further page: the state of the first one, if this node holds it. It is not sent.</summary>
     public CoordinationState? State { get; init; }
 
+    /// <summary>The lowest key or name of a lock that a list can begin with.</summary>
+    private string FirstName => string.CompareOrdinal(From, Key) > 0 ? From : Key;
+
     /// <summary>Replaces a key that the wire format refuses by one that it accepts. Neither matches any entry.</summary>
     public static string ToSendable(string key)
     {
@@ -70,6 +73,7 @@ internal sealed partial record ReadQuestion(
                 ?? new ReadQuestion(ReadKind.Entries, Key) { Snapshot = Snapshot }.ListEntries(state, answer with { ReplacesChanges = true }),
             ReadKind.Holder => answer with { Holders = [.. HoldersOf(state, Key).Take(1)] },
             ReadKind.Holders => ListHolders(state, answer),
+            ReadKind.Summary when CanResume(answer) => answer with { Summary = ChangeSummary.Of(state, Number) },
             _ => answer,
         };
     }
@@ -102,8 +106,7 @@ internal sealed partial record ReadQuestion(
 
     private ReadAnswer ListEntries(CoordinationState state, ReadAnswer answer)
     {
-        var entries = state.Store.From(string.CompareOrdinal(From, Key) > 0 ? From : Key)
-            .TakeWhile(entry => entry.Key.StartsWith(Key, StringComparison.Ordinal));
+        var entries = state.Store.From(FirstName).TakeWhile(entry => entry.Key.StartsWith(Key, StringComparison.Ordinal));
         if (Kind == ReadKind.Keys)
         {
             entries = entries.Select(static entry => new StoredEntry(entry.Key, default, default, entry.Version));
@@ -113,12 +116,17 @@ internal sealed partial record ReadQuestion(
         return answer with { Entries = page, Next = next is null ? null : this with { From = next.Key } };
     }
 
+    /// <summary>Whether <see cref="Number"/> is a past version of the state that answers.</summary>
+    private bool CanResume(ReadAnswer answer)
+    {
+        var isSameRegister = Register == Guid.Empty || Register == answer.Register;
+        return isSameRegister && Number != 0 && Number <= answer.Version;
+    }
+
     /// <summary>Returns null if the changes are not known.</summary>
     private ReadAnswer? ListChanges(CoordinationState state, ReadAnswer answer)
     {
-        var isSameRegister = Register == Guid.Empty || Register == answer.Register;
-        var canResume = isSameRegister && Number != 0 && Number <= state.Version;
-        if (!canResume || state.Store.Log.Since(Number, Key, state.Store) is not { } changes)
+        if (!CanResume(answer) || state.Store.Log.Since(Number, Key, state.Store) is not { } changes)
         {
             return null;
         }
@@ -136,7 +144,7 @@ internal sealed partial record ReadQuestion(
 
     private ReadAnswer ListHolders(CoordinationState state, ReadAnswer answer)
     {
-        var holders = state.Locks.Locks.Keys.Where(name => name.StartsWith(Key, StringComparison.Ordinal) && string.CompareOrdinal(name, From) >= 0)
+        var holders = state.Locks.Names.From(FirstName).TakeWhile(name => name.StartsWith(Key, StringComparison.Ordinal))
             .SelectMany(name => HoldersOf(state, name)).Where(holder => holder.Name != From || holder.Token >= Number);
         var page = TakePage(holders, static holder => CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(holder.Name + holder.Address), out var next);
         return answer with { Holders = page, Next = next is null ? null : this with { From = next.Name, Number = next.Token } };
@@ -166,4 +174,7 @@ internal enum ReadKind
 
     /// <summary>The holders of the locks with a prefix.</summary>
     Holders = 6,
+
+    /// <summary>The <see cref="ChangeSummary"/> after a version, if it is known.</summary>
+    Summary = 7,
 }

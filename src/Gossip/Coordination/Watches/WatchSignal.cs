@@ -1,0 +1,41 @@
+namespace Gossip.Coordination;
+
+/// <summary>Wakes one watch. News that arrives while the watch is busy is merged. Thread-safe.</summary>
+internal sealed class WatchSignal
+{
+    private readonly Lock _gate = new();
+    private TaskCompletionSource _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private WatchNews _news;
+
+    public void Raise(WatchNews news)
+    {
+        lock (_gate)
+        {
+            _news = _raised.TrySetResult() ? news : _news.Merge(news);
+        }
+    }
+
+    /// <summary>Waits for news, and takes all that has arrived since the last call.</summary>
+    public async ValueTask<WatchNews> TakeAsync(CancellationToken cancellationToken)
+    {
+        await _raised.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        lock (_gate)
+        {
+            _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _news;
+        }
+    }
+}
+
+/// <summary>Tells a watch that its answer may have changed.</summary>
+/// <param name="Register">The incarnation of the register that has these versions.</param>
+/// <param name="QuietUntil">No change up to this version concerns the watch, apart from those of earlier news. 0 if that is not known.</param>
+/// <param name="Version">The last version that may concern the watch.</param>
+internal readonly record struct WatchNews(Guid Register, long QuietUntil, long Version)
+{
+    /// <summary>Makes a watch read, whatever it has seen.</summary>
+    public static WatchNews Anything => new(Guid.Empty, QuietUntil: 0, long.MaxValue);
+
+    public WatchNews Merge(WatchNews later) =>
+        later.Register == Register ? new(Register, Math.Min(QuietUntil, later.QuietUntil), Math.Max(Version, later.Version)) : Anything;
+}
