@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using Gossip.Engine;
 
 namespace Gossip;
@@ -112,22 +113,44 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
     /// <inheritdoc/>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Gets a map with the given entries. Returns this instance if they are unchanged.</summary>
-    internal MetadataMap With(IEnumerable<MetadataEntry> entries)
+    /// <summary>Gets a map without some of its entries, and with further ones. Returns this instance if that changes nothing.</summary>
+    internal MetadataMap With(IEnumerable<MetadataEntry> added, IEnumerable<MetadataEntry>? removed = null)
     {
-        MetadataEntry[] ordered = [.. entries.OrderBy(entry => entry.Key, StringComparer.Ordinal)];
-        if (ordered.Length == 0)
+        List<MetadataEntry>? entries = null;
+        foreach (var entry in removed ?? [])
         {
-            return Empty;
+            entries ??= [.. _entries];
+            entries.RemoveAt(IndexOf(CollectionsMarshal.AsSpan(entries), entry.Key));
         }
 
-        return ordered.AsSpan().SequenceEqual(_entries) ? this : new MetadataMap(ordered);
+        foreach (var entry in added)
+        {
+            entries ??= [.. _entries];
+            var index = IndexOf(CollectionsMarshal.AsSpan(entries), entry.Key);
+            if (index < 0)
+            {
+                entries.Insert(~index, entry);
+            }
+            else
+            {
+                entries[index] = entry;
+            }
+        }
+
+        if (entries is null || entries.SequenceEqual(_entries))
+        {
+            return this;
+        }
+
+        return entries.Count == 0 ? Empty : new MetadataMap([.. entries]);
     }
+
+    private static int IndexOf(ReadOnlySpan<MetadataEntry> entries, string key) => entries.BinarySearch(new SoughtKey(key));
 
     private MetadataEntry? Find(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var index = _entries.AsSpan().BinarySearch(new SoughtKey(key));
+        var index = IndexOf(_entries, key);
         return index >= 0 ? _entries[index] : null;
     }
 

@@ -27,7 +27,7 @@ internal sealed class MetadataSet(MetadataLimits limits)
     private ImmutableSortedSet<string> _tags = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private MetadataMap _user = MetadataMap.Empty;
     private MetadataMap _system = MetadataMap.Empty;
-    private bool _areMapsCurrent = true; // whether the three fields above match _entries
+    private MetadataEntry[] _mapped = []; // the entries that the three fields above show
 
     /// <summary>The stamp up to which all entries are present. For the owner: the stamp of the last change.</summary>
     public ulong Version { get; private set; }
@@ -289,23 +289,18 @@ internal sealed class MetadataSet(MetadataLimits limits)
 
         _entries = entries;
         SizeInBytes = SizeOf(entries);
-        _areMapsCurrent = false;
     }
 
     /// <summary>Computes the tags and maps that readers see. Unchanged ones stay the same object, so watchers detect changes by reference.</summary>
     private MetadataSet EnsureMaps()
     {
-        if (!_areMapsCurrent)
+        if (_mapped != _entries)
         {
-            var tags = LiveEntries(MetadataKind.Tag).Select(entry => entry.Key).Order(StringComparer.Ordinal);
-            if (!tags.SequenceEqual(_tags, StringComparer.Ordinal))
-            {
-                _tags = ImmutableSortedSet.CreateRange(StringComparer.Ordinal, tags);
-            }
-
-            _user = _user.With(LiveEntries(MetadataKind.User));
-            _system = _system.With(LiveEntries(MetadataKind.System));
-            _areMapsCurrent = true;
+            var change = EntryChange.Between(_mapped, _entries);
+            _tags = change.ApplyTo(_tags);
+            _user = change.ApplyTo(_user, MetadataKind.User);
+            _system = change.ApplyTo(_system, MetadataKind.System);
+            _mapped = _entries;
         }
 
         return this;
@@ -321,8 +316,6 @@ internal sealed class MetadataSet(MetadataLimits limits)
 
         return size;
     }
-
-    private IEnumerable<MetadataEntry> LiveEntries(MetadataKind kind) => _entries.Where(entry => entry.Kind == kind && !entry.IsTombstone);
 
     private MetadataEntry? Find(MetadataKind kind, string key) => Array.Find(_entries, entry => entry.HasKey(kind, key));
 
