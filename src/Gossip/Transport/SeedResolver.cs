@@ -145,7 +145,8 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
 
         try
         {
-            var addresses = target.Addresses.Count > 0 ? target.Addresses : await _hostLookup(target.Host, cancellationToken).ConfigureAwait(false);
+            // A target is a full name (RFC 2782). The final dot keeps the resolver from adding search domains.
+            var addresses = target.Addresses.Count > 0 ? target.Addresses : await _hostLookup($"{target.Host}.", cancellationToken).ConfigureAwait(false);
             NodeEndpoint[] endpoints = [.. Endpoints(addresses, target.Port)];
             return new TargetResult(endpoints, endpoints.Length > 0 ? null : new LookupException($"the target '{target.Host}' has no address"));
         }

@@ -116,7 +116,7 @@ public sealed class SeedResolverTests
     private static async Task<IReadOnlyList<NodeEndpoint>> ResolveAsync(string address)
     {
         var resolver = new SeedResolver(
-            (host, _) => host == "pair"
+            (host, _) => host == (address.StartsWith("pair", StringComparison.Ordinal) ? "pair" : "pair.") // an SRV target gets no search domain
                 ? Task.FromResult<IPAddress[]>([IPAddress.Parse("2001:db8::1"), IPAddress.Parse("10.0.0.1")])
                 : throw new SocketException((int)SocketError.HostNotFound),
             (name, _) => name switch
