@@ -33,6 +33,8 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
 
     public TransportCounters Counters => counters;
 
+    public ReceiveBudget Budget { get; } = new(options.ReceiveBytes);
+
     /// <summary>
     /// Gets the connection that is selected for a peer, or dials a new one. After <see cref="CloseAsync"/>, returns null instead of dialling.
     /// </summary>

@@ -18,8 +18,6 @@ namespace Gossip.Transport;
     Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release. Disposing it would race with Close.")]
 internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOpening opening, ConnectionTable table) : ITransportConnection
 {
-    /// <summary>The timestamp of an event that has not happened.</summary>
-
     /// <summary>The size in bytes from which a write can delay a probe.</summary>
     private const int LargeWriteBytes = 32 * 1024;
 
@@ -36,6 +34,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     private readonly TransportCounters _counters = table.Counters;
     private readonly ITransportSink _sink = table.Sink;
     private readonly FrameQueue _queue = new(table.Options.SendQueueBytes, table.Options.BulkShareBytes) { Writer = new Strand(table.Options.Scheduler) };
+    private readonly ReceiveRoom _room = new(table.Budget, table.Options.Scheduler);
     private readonly CancellationTokenSource _stop = new();
     private object _peer = dialled;
     private Exception? _error;
@@ -77,6 +76,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     private bool IsAccepted => Dialled.IsNone;
 
+    private bool IsStranger => IsAccepted && Peer.IsNone;
+
     /// <summary>Whether the link has ever been established.</summary>
     public bool IsEstablished => Volatile.Read(ref _established);
 
@@ -89,8 +90,9 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     public SilenceWatch Watch => _watch ?? CreateWatch();
 
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
-    public bool IsReceiving =>
-        Volatile.Read(ref _isHandlingFrame) || (_partReceivedAt.Value != Instant.Never && !HasExpired(_partReceivedAt.Value, MaxReceiveGap));
+    public bool IsReceiving => IsHandlingFrame || IsFrameArriving || (_room.IsWaiting && !IsStranger);
+
+    private bool IsFrameArriving => _partReceivedAt.Value != Instant.Never && !HasExpired(_partReceivedAt.Value, MaxReceiveGap);
 
     public bool IsLoaded => HasExpired(_writingSince.Value, SlowWrite) || IsRecentLoad(_largeWriteAt.Value) || IsRecentLoad(_partReceivedAt.Value);
 
@@ -193,6 +195,13 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         {
             Stop();
         }
+        else if (!isHandlingFrame && HasStalledWithoutRoom())
+        {
+            _counters.Oversize.Add();
+            Close(new TimeoutException(
+                $"A large frame made no progress for {_options.FirstFrameTimeout}, while unfinished frames fill the {table.Budget.Limit >> 20} MiB "
+                + "that all connections share. Peers that have not identified themselves get half of that."));
+        }
         else if (IsAccepted && !HasReceivedFrame && HasExpired(_openedAt.Value, _options.FirstFrameTimeout))
         {
             Close(new TimeoutException($"The peer sent no complete frame within {_options.FirstFrameTimeout} after it connected."));
@@ -210,6 +219,14 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     {
         _isStopped = true;
         _options.Scheduler.Cancel(_stop);
+    }
+
+    /// <summary>Whether the connection has long made no use of room that others need, or is a stranger's that has long waited for room.</summary>
+    private bool HasStalledWithoutRoom()
+    {
+        var progressAt = _partReceivedAt.Value == Instant.Never ? _lastActivityAt.Value : _partReceivedAt.Value;
+        var isContending = _room.IsInTheWay || (_room.IsWaiting && IsStranger);
+        return isContending && HasExpired(progressAt, _options.FirstFrameTimeout);
     }
 
     private SilenceWatch CreateWatch()
@@ -262,8 +279,15 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         using var decoder = new FrameDecoder(_options.MaxFrameSize);
         try
         {
+            var hasEndedFrame = false;
             while (true)
             {
+                if (!_room.TryReserve(decoder, hasEndedFrame, IsStranger))
+                {
+                    await _room.WaitAsync(decoder, IsStranger, _stop.Token).ConfigureAwait(false);
+                    _partReceivedAt.Value = _options.TimeProvider.GetInstant();
+                }
+
                 var count = await link.ReceiveAsync(decoder.GetMemory(), _stop.Token).ConfigureAwait(false);
                 if (count == 0)
                 {
@@ -275,7 +299,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
                 Watch.OnReceived(_options.TimeProvider.GetInstant());
                 decoder.Advance(count);
                 _counters.FrameBytesIn.Add(count);
-                await DeliverAsync(decoder).ConfigureAwait(false);
+                hasEndedFrame = await DeliverAsync(decoder).ConfigureAwait(false);
                 _partReceivedAt.Value = decoder.IsEmpty ? Instant.Never : _options.TimeProvider.GetInstant();
             }
         }
@@ -297,6 +321,10 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
             Fail(error);
         }
+        finally
+        {
+            _room.Release();
+        }
     }
 
     private void Fail(Exception error)
@@ -310,8 +338,10 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         Close(error);
     }
 
-    private async ValueTask DeliverAsync(FrameDecoder decoder)
+    /// <summary>Returns whether there was a complete frame.</summary>
+    private async ValueTask<bool> DeliverAsync(FrameDecoder decoder)
     {
+        var hasDelivered = false;
         while (decoder.TryRead(out var packet))
         {
             _counters.FramesIn.Add();
@@ -320,7 +350,10 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             await _sink.OnFrameAsync(this, packet, _stop.Token).ConfigureAwait(false);
             _lastActivityAt.Value = _options.TimeProvider.GetInstant();
             Volatile.Write(ref _isHandlingFrame, false);
+            hasDelivered = true;
         }
+
+        return hasDelivered;
     }
 
     private async Task WriteAsync(IByteLink link)

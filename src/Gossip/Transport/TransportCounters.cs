@@ -24,7 +24,7 @@ internal sealed class TransportCounters
     /// <summary>Frames that were reported as undeliverable.</summary>
     public Counter FramesUndeliverable;
 
-    /// <summary>Packets that were refused for their size: outgoing datagrams, and incoming frames with an invalid length.</summary>
+    /// <summary>Packets that were refused for their size: outgoing datagrams, and incoming frames with an invalid length or without room.</summary>
     public Counter Oversize;
 
     public Counter ConnectionsAccepted;
