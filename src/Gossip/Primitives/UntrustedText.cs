@@ -22,6 +22,13 @@ internal static class UntrustedText
     private const int ZeroWidthNonJoiner = 0x200C;
     private const int ZeroWidthJoiner = 0x200D;
 
+    /// <summary>Cleans text that a message quotes, and cuts it to <see cref="MaxQuoted"/>.</summary>
+    public static string Quote(string? text) => Clean(text, MaxQuoted);
+
+    /// <summary>Cleans a message, and leaves out the middle of a long one. Its start names the subject, and its end has the advice.</summary>
+    public static string Abridge(string message, int maxLength) =>
+        Clean(message.Length <= maxLength ? message : $"{message[..(maxLength / 2)]}{Ellipsis}{message[^(maxLength / 2)..]}", int.MaxValue);
+
     public static string Clean(string? text, int maxLength = MaxLength)
     {
         if (text is null || (text.Length <= maxLength && !text.AsSpan().ContainsAnyExceptInRange(' ', '~')))

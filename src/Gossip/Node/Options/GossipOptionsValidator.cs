@@ -11,6 +11,8 @@ namespace Gossip.Node;
 /// <summary>Validates the options before any socket is opened. It reports all problems at once, and each message says what to change.</summary>
 internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
 {
+    private const int MaxFailures = 30;
+    private const int MaxFailureLength = 1000;
     private const int MaxNameLength = 128;
     private const int MaxTextBytes = 256;
     private const int MinDatagramSize = 576; // the smallest datagram that every IPv4 host must accept (RFC 791)
@@ -63,7 +65,19 @@ internal sealed class GossipOptionsValidator : IValidateOptions<GossipOptions>
         CheckChoice(nameof(options.Profile), options.Profile, failures);
         CheckChoice($"{nameof(options.Tls)}.{nameof(TlsOptions.RevocationMode)}", options.Tls?.RevocationMode ?? default, failures);
         CheckChoice($"{nameof(options.Web)}.{nameof(WebOptions.RevocationMode)}", options.Web?.RevocationMode ?? default, failures);
-        return failures.ConvertAll(static failure => UntrustedText.Clean(failure)); // some messages quote a file or an environment variable
+        return Shorten(failures);
+    }
+
+    /// <summary>A setting can hold a whole file by mistake. A failure then quotes it, or there is one for each of its words.</summary>
+    public static List<string> Shorten(List<string> failures)
+    {
+        var shown = failures.Take(MaxFailures).Select(static failure => UntrustedText.Abridge(failure, MaxFailureLength)).ToList();
+        if (failures.Count > MaxFailures)
+        {
+            shown.Add($"There are {failures.Count - MaxFailures} further problems.");
+        }
+
+        return shown;
     }
 
     private static void CheckChoice<T>(string option, T value, List<string> failures)
