@@ -84,7 +84,14 @@ internal sealed class AgentVerb
                 var member = change.Member.ToString();
                 var afterName = member[member.LastIndexOf($"@{change.Member.Instance.Generation:x} ", StringComparison.Ordinal)..];
                 var line = $"{change.Kind} {change.Member.Id.Prefix}{afterName}\n";
-                await runner.RunShellAsync(changeCommand, Encoding.UTF8.GetBytes(line), variables, call.Token);
+                try
+                {
+                    await runner.RunShellAsync(changeCommand, Encoding.UTF8.GetBytes(line), variables, call.Token);
+                }
+                catch (ToolException e)
+                {
+                    await call.Terminal.Error.WriteLineAsync(e.Message); // one command must not end the agent
+                }
             }
         }
 

@@ -48,7 +48,7 @@ internal static class ShellVerb
     {
         if (!call.Terminal.IsInteractive)
         {
-            return (await call.Terminal.Input.ReadLineAsync(call.Token).AsTask().WaitAsync(call.Token))?.Trim();
+            return (await Task.Run(() => InputLimit.OfShellLine.ReadLine(call.Terminal.Input), call.Token).WaitAsync(call.Token))?.Trim();
         }
 
         // At the prompt, Ctrl+C clears the line. While a command is running, Ctrl+C cancels the command.

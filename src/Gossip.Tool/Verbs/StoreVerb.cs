@@ -65,7 +65,7 @@ internal static class StoreVerb
 
         async Task<int> RunAsync(Call call)
         {
-            var value = await content.ReadAsync(call);
+            var value = await content.ReadAsync(call, InputLimit.OfValue);
             if (value.Size == 0 && !call.Get(allowEmpty))
             {
                 throw new ToolException(ExitCode.Usage, $"{content.DescribeEmpty(call)} To store an empty value, add --allow-empty.");
@@ -144,7 +144,8 @@ internal static class StoreVerb
 
         async Task<int> RunAsync(Call call)
         {
-            call.Output.Table([.. (await (await call.JoinForTableAsync()).Store.ListAsync(call.Get(prefix), call.Token)).Select(Entry.Of)], Columns);
+            var store = (await call.JoinForTableAsync()).Store;
+            await call.Output.TableAsync(store.EnumerateAsync(call.Get(prefix), call.Token).Select(Entry.Of), Columns, call.Token);
             return ExitCode.Success;
         }
     }

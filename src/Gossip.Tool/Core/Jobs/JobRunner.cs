@@ -50,6 +50,7 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
     /// command line, where it could inject commands.
     /// </summary>
     /// <returns>The exit code and the standard output.</returns>
+    /// <exception cref="ToolException">The output was too long, so the command was killed.</exception>
     public async Task<(int ExitCode, byte[] Output)> RunShellAsync(
         string line, ReadOnlyMemory<byte> input, IReadOnlyDictionary<string, string> variables, CancellationToken cancellationToken)
     {
@@ -60,7 +61,7 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
             ending.ThrowIfCancellationRequested();
             stop.Token.ThrowIfCancellationRequested();
             using var job = Job.StartShell(line, variables);
-            var reading = ReadAsync(job.Output!);
+            var reading = ReadAsync(job);
             _ = WriteAsync(job.Input!, input);
             var exitCode = await SuperviseAsync(job, reading, stop.Token);
             return (exitCode, await reading.WaitAsync(DefaultGrace, TimeProvider.System, CancellationToken.None)); // a daemon may hold the pipe open
@@ -97,11 +98,17 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
         }
     }
 
-    private static async Task<byte[]> ReadAsync(Stream output)
+    private static async Task<byte[]> ReadAsync(Job job)
     {
-        using var bytes = new MemoryStream();
-        await output.CopyToAsync(bytes, CancellationToken.None);
-        return bytes.ToArray();
+        try
+        {
+            return await InputLimit.OfCommandOutput.ReadAsync(job.Output!, CancellationToken.None);
+        }
+        catch (ToolException)
+        {
+            job.Kill(); // it would wait for ever to write the rest
+            throw;
+        }
     }
 
     private static async Task WriteAsync(Stream input, ReadOnlyMemory<byte> bytes)
