@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Gossip;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -104,7 +106,17 @@ internal class GossipGrainStorage(
         new($"State '{stateName}' of grain {grainId} was changed by another activation after this activation read it. "
             + "Orleans deactivates this activation, and the next call reads the new state.", storedEtag: null, state.ETag);
 
-    internal string KeyOf(string stateName, GrainId grainId) => $"{_prefix}{Uri.EscapeDataString(stateName)}/{grainId}";
+    /// <summary>A key that would be too long for the store is replaced by its hash. No escaped name of a state begins with '#'.</summary>
+    internal string KeyOf(string stateName, GrainId grainId)
+    {
+        var key = $"{_prefix}{Uri.EscapeDataString(stateName)}/{grainId}";
+        if (Encoding.UTF8.GetByteCount(key) <= GossipStore.MaxKeySize)
+        {
+            return key;
+        }
+
+        return $"{_prefix}#{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key[_prefix.Length..])))}";
+    }
 
     private T CreateDefaultState<T>() => activators.GetActivator<T>().Create();
 }

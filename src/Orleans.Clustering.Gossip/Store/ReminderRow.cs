@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Numerics;
+using System.Text;
 using Gossip;
+using Gossip.Primitives;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -22,6 +24,20 @@ internal static class ReminderRow
     private const int BlocksPerRange = 8;
 
     public static string KeyOf(GrainId grain, string name) => $"{PrefixOf(grain)}{Uri.EscapeDataString(name)}/{grain}";
+
+    /// <summary>Checks that a reminder's key fits. It must hold the whole id, because a silo finds the grains of its range by listing keys.</summary>
+    /// <exception cref="ReminderException">The grain's key is too long.</exception>
+    public static void CheckLength(GrainId grain, string name)
+    {
+        var excess = Encoding.UTF8.GetByteCount(KeyOf(grain, name)) - GossipStore.MaxKeySize;
+        if (excess > 0)
+        {
+            var size = Encoding.UTF8.GetByteCount(grain.Key.ToString());
+            throw new ReminderException(
+                $"The key of grain {UntrustedText.Quote(grain.ToString())} has {size} bytes of UTF-8, but with the reminder '{UntrustedText.Quote(name)}' "
+                + $"the limit is {Math.Max(size - excess, 0)}. Give the grain a shorter key, such as a hash, or give the reminder a shorter name.");
+        }
+    }
 
     /// <summary>Gets the key prefix of a grain's reminders. The few other grains with the same hash share it.</summary>
     public static string PrefixOf(GrainId grain) => $"{KeyPrefix}{FormatHash(grain.GetUniformHashCode())}/";

@@ -92,6 +92,28 @@ public sealed class GossipGrainStorageTests(StoreSilos silos) : IClassFixture<St
         Assert.False((await ReadAsync(First)).RecordExists);
     }
 
+    [Fact]
+    public async Task Grains_with_long_keys_keep_their_own_state()
+    {
+        var url = $"https://shop.example/{Guid.NewGuid()}/{new string('ü', 5000)}";
+        foreach (var end in new[] { "a", "b" })
+        {
+            await First.WriteStateAsync(State, GrainId.Create("page", url + end), new GrainState<Cart>(new() { Items = { end } }), Token);
+        }
+
+        var read = new GrainState<Cart>();
+        await Second.ReadStateAsync(State, GrainId.Create("page", url + "a"), read, Token);
+        Assert.Equal(["a"], read.State!.Items);
+        await Second.ClearStateAsync(State, GrainId.Create("page", url + "a"), read, Token);
+        await First.ReadStateAsync(State, GrainId.Create("page", url + "b"), read, Token);
+        Assert.Equal(["b"], read.State!.Items);
+    }
+
+    [Fact]
+    public void Long_key_has_its_stored_form() => Assert.Equal(
+        $"orleans/state/{StoreSilos.Storage}/#9d330eefd37b54d6197b7f372153e4faff03555639dd2f2d51d62945dc3f1ba4",
+        ((GossipGrainStorage)First).KeyOf(State, GrainId.Create("page", new string('k', 600))));
+
     private async Task<GrainState<Cart>> ReadAsync(IGrainStorage storage)
     {
         var state = new GrainState<Cart>();

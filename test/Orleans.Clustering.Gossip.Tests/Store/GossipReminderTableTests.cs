@@ -146,6 +146,16 @@ public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper
         await Writer.UpsertRow(reminder, Token);
     }
 
+    [Fact]
+    public async Task Long_grain_key_is_refused_with_the_length_that_fits()
+    {
+        var error = await Assert.ThrowsAsync<ReminderException>(() => Writer.UpsertRow(New(new string('k', 600), "daily"), Token));
+
+        var limit = GossipStore.MaxKeySize - ReminderRow.KeyOf(GrainOf("k"), "daily").Length + 1;
+        Assert.Contains($"has 600 bytes of UTF-8, but with the reminder 'daily' the limit is {limit}.", error.Message, StringComparison.Ordinal);
+        Assert.NotNull(await Writer.UpsertRow(New(new string('k', limit), "daily"), Token));
+    }
+
     private static ReminderEntry New(string key, string name) =>
         new() { GrainId = GrainOf(key), ReminderName = name, StartAt = Start, Period = TimeSpan.FromMinutes(90) };
 
