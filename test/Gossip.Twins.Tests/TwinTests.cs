@@ -35,13 +35,16 @@ public sealed class TwinTests
         "Alone,3,Plain,Pause-10,Crash-0-1,Lose-0-2",
     ];
 
+    /// <summary>Scenes that take too long for each change. In this one, Orleans rejects calls of clients, which must not poll the database.</summary>
+    private static readonly string[] KeptScenes = ["Beside,2,Plain,Lose-0-0,DatabaseDown-23-0"];
+
     private static string[]? NamedScenes =>
         Environment.GetEnvironmentVariable(ScenesVariable) is { Length: > 0 } scenes ? scenes.Split(' ', StringSplitOptions.RemoveEmptyEntries) : null;
 
     [Fact]
     public Task Fixed_scenes_harm_ours_no_more_than_the_control() => PlayAsync(RunsOf(FixedScenes), FixedScenes.Length);
 
-    /// <summary>Plays fresh seeds, or the seeds or scenes that the environment names.</summary>
+    /// <summary>Plays the kept scenes and fresh seeds, or the seeds or scenes that the environment names.</summary>
     [Fact(Explicit = true)]
     public Task Chosen_scenes_harm_ours_no_more_than_the_control() =>
         PlayAsync(ChooseRuns(), ReadNumber("GOSSIP_TWINS_AT_ONCE", ScenesPerProcessor * Environment.ProcessorCount));
@@ -68,7 +71,7 @@ public sealed class TwinTests
         var count = ReadNumber("GOSSIP_SEEDS", DefaultSeeds);
         var first = ReadNumber("GOSSIP_FIRST_SEED", Random.Shared.Next(int.MaxValue - count));
         TestContext.Current.SendDiagnosticMessage($"To repeat all of this: GOSSIP_FIRST_SEED={first} GOSSIP_SEEDS={count} .ci/run twins");
-        return Enumerable.Range(first, count).Select(static seed => new TwinRun($"seed-{seed}", RandomScene.Draw(seed)));
+        return RunsOf(KeptScenes).Concat(Enumerable.Range(first, count).Select(static seed => new TwinRun($"seed-{seed}", RandomScene.Draw(seed))));
     }
 
     private static List<TwinRun> RunsOf(string[] scenes, bool hasOldestOrleans = false) =>

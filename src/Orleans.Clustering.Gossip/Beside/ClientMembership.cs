@@ -17,6 +17,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     private readonly ILogger _logger = new SafeLogger(logger);
+    private readonly CopyFailures _failures = new(TimeProvider.System);
     private volatile (SiloAddress Address, SiloStatus Status)[] _silos = [];
     private long _readAt;
     private long _changedAt;
@@ -45,7 +46,14 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
             var copy = await Copies.FetchAsync(SilosOf(Node.View.InState(MemberState.Alive)), cancellationToken).ConfigureAwait(false);
             if (copy is not null)
             {
+                _failures.OnCopy();
                 Take(copy.Silos, Answer.FromMemory);
+                return;
+            }
+
+            var isReadDue = !Copies.IsOffered || _failures.OnFailure();
+            if (!isReadDue && _silos.Length > 0)
+            {
                 return;
             }
 
@@ -75,6 +83,10 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
             if (IsQuestionDue(longest))
             {
                 await ReadAsync(cancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                _failures.OnSettled();
             }
         }
     }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Orleans.Runtime.Messaging;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -18,11 +17,12 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
     private long? _refusedAt;
     private MembershipCopy? _latest;
 
-    private bool IsOffered => manifests.Current.Silos.Any(static silo => !silo.Key.IsClient && silo.Value.Grains.ContainsKey(CopyGrain));
+    /// <summary>Whether any silo has the grain.</summary>
+    public bool IsOffered => manifests.Current.Silos.Any(static silo => !silo.Key.IsClient && silo.Value.Grains.ContainsKey(CopyGrain));
 
     private bool IsRefused => _refusedAt is { } time && TimeProvider.System.GetElapsedTime(time) < RefusalPause;
 
-    /// <summary>Gets the latest copy. Returns null if no silo has the grain, or if a call filter refuses the call.</summary>
+    /// <summary>Gets the latest copy. Returns null if no silo has the grain, or if the call fails.</summary>
     /// <param name="alive">The silos that gossip calls alive. Any other one may be cut off, so the next call avoids it.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<MembershipCopy?> FetchAsync(IReadOnlySet<SiloAddress> alive, CancellationToken cancellationToken)
@@ -57,15 +57,14 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
         {
             return await grains.GetGrain<IMembershipCopyGrain>(_key).GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (_latest is not null && e is TimeoutException or SiloUnavailableException or ConnectionFailedException)
-        {
-            ChangeGateway();
-            throw; // one failed gateway must not send all clients to the database
-        }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             ChangeGateway();
-            _refusedAt = TimeProvider.System.GetTimestamp();
+            if (e is not (OrleansException or TimeoutException or OperationCanceledException))
+            {
+                _refusedAt = TimeProvider.System.GetTimestamp();
+            }
+
             LogNoCopy(e.Message);
             return null;
         }
@@ -74,6 +73,6 @@ internal sealed partial class MembershipCopies(IGrainFactory grains, IClusterMan
     private void ChangeGateway() => _key = (_key + 1) % Keys;
 
     [LoggerMessage(EventId = 39, Level = LogLevel.Debug,
-        Message = "No silo returned its membership snapshot, so this client reads the membership table through IManagementGrain. {Reason}")]
+        Message = "No silo returned its membership snapshot. If this continues, the client reads the table through IManagementGrain. {Reason}")]
     private partial void LogNoCopy(string reason);
 }

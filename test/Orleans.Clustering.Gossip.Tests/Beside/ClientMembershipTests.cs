@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Gossip;
+using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -95,6 +96,47 @@ public sealed class ClientMembershipTests : IAsyncDisposable
         Assert.False(new MembershipCopy(restarted, 2, []).IsBehind(latest));
     }
 
+    [Fact]
+    public async Task Passing_rejection_causes_no_reads_and_lasting_ones_do()
+    {
+        await AddSiloAsync(static _ => { });
+        var questions = new Questions();
+        await AddClientAsync(questions);
+
+        questions.Rejections = 2;
+        await Awaiting.UntilAsync(() => questions.Rejections == 0);
+        await questions.AwaitMoreAsync(1);
+        Assert.Equal(0, questions.ForTable);
+
+        questions.Rejections = int.MaxValue;
+        await Awaiting.UntilAsync(() => questions.ForTable > 0);
+    }
+
+    [Fact]
+    public void Reads_begin_at_the_third_failure_and_their_pause_doubles_up_to_a_minute()
+    {
+        var clock = new TestClock();
+        var failures = new CopyFailures(clock);
+
+        Assert.Equal([4, 8, 16, 32, 64, 124, 184], SecondsOfReads(200));
+        failures.OnSettled();
+        Assert.Equal([0, 4], SecondsOfReads(10));
+        failures.OnCopy();
+        Assert.Equal([4, 8], SecondsOfReads(10));
+
+        List<int> SecondsOfReads(int length)
+        {
+            List<int> reads = [];
+            for (var second = 0; second < length; second += 2)
+            {
+                reads.AddRange(failures.OnFailure() ? [second] : []);
+                clock.Advance(TimeSpan.FromSeconds(2));
+            }
+
+            return reads;
+        }
+    }
+
     private static int CountUnreached(IHost client) => client.Get<GossipNode>().Messages.HostLink.Unreached.Count;
 
     private static void RemoveGrain(ISiloBuilder silo) =>
@@ -134,6 +176,11 @@ public sealed class ClientMembershipTests : IAsyncDisposable
 
         public int ForCopies { get; private set; }
 
+        public int ForTable { get; private set; }
+
+        /// <summary>How many further calls for the copy fail as if Orleans had rejected them.</summary>
+        public int Rejections { get; set; }
+
         public int Answered { get; private set; }
 
         public int Refused { get; private set; }
@@ -155,6 +202,13 @@ public sealed class ClientMembershipTests : IAsyncDisposable
             {
                 await context.Invoke();
                 return;
+            }
+
+            ForTable += isForCopy ? 0 : 1;
+            if (isForCopy && Rejections > 0)
+            {
+                Rejections--;
+                throw new OrleansException("The target silo has gone.");
             }
 
             if (AllowsNothing || (AllowsOnlyManagement && isForCopy))
