@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Hosting;
 using Samples;
 using Xunit;
 
@@ -22,5 +24,29 @@ public sealed class SiloPortTests
             }
         });
         Assert.Equal(first + 3, port.Number);
+    }
+
+    [Fact]
+    public async Task Start_that_fails_on_a_busy_gossip_port_leaves_the_silo_port_free()
+    {
+        var ports = FreePorts.Find(3);
+        using (var busy = new TcpListener(IPAddress.Loopback, ports[0]))
+        {
+            busy.Start();
+            await Assert.ThrowsAnyAsync<Exception>(StartAndStopAsync);
+        }
+
+        await StartAndStopAsync();
+
+        async Task StartAndStopAsync()
+        {
+            var builder = Host.CreateEmptyApplicationBuilder(null);
+            builder.UseOrleans(silo => silo
+                .ConfigureEndpoints(IPAddress.Loopback, ports[1], ports[2])
+                .UseGossipClustering(options => options.BindAddress = $"127.0.0.1:{ports[0]}"));
+            using var host = builder.Build();
+            await host.StartAsync(TestContext.Current.CancellationToken);
+            await host.StopAsync(TestContext.Current.CancellationToken);
+        }
     }
 }
