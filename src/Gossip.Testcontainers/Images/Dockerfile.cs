@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -25,10 +26,10 @@ internal sealed class Dockerfile
         // Tests put their own files into /app, so the folder moves only for a command that may name it.
         var folder = facts.HasOwnCommand && facts.Property("ContainerWorkingDirectory") is { Length: > 0 } named ? named.TrimEnd('/') : "/app";
         var user = facts.Property("ContainerUser");
-        var owner = user.Contains(':', StringComparison.Ordinal) ? user : $"{user}:0"; // the engine would look for a group of the user's name
+        var ownership = int.TryParse(user, CultureInfo.InvariantCulture, out _) ? $"--chown={user}:0 " : ""; // the SDK does not look a name up
         Add($"FROM {baseImage}");
         Add($"LABEL {Label}={name}");
-        Add($"COPY {(user.Length > 0 ? $"--chown={owner} " : "")}{ToJson([$"{OutputFolder}/", $"{folder}/"])}");
+        Add($"COPY {ownership}{ToJson([$"{OutputFolder}/", $"{folder}/"])}");
         Add($"WORKDIR {folder}/");
         AddPairs("ENV", facts.Items("ContainerEnvironmentVariable"), facts.Items("ContainerEnvironmentVariable", "Value"));
         AddPairs("LABEL", facts.Items("ContainerLabel"), facts.Items("ContainerLabel", "Value"));
@@ -82,6 +83,7 @@ internal sealed class Dockerfile
         switch (facts.Property("ContainerAppCommandInstruction"))
         {
             case "DefaultArgs":
+            case "" when entrypoint.Length > 0:
                 arguments = [.. application, .. arguments];
                 break;
             case "None" when arguments.Length > 0:
