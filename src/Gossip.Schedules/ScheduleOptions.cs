@@ -23,7 +23,8 @@ public sealed record ScheduleOptions
     public string? Name { get; init; }
 
     /// <summary>
-    /// The time zone of the expression. A time that summer time skips is due right after the gap, and one that it repeats is due once. Default: UTC.
+    /// The time zone of the expression. A time that summer time skips is due right after the gap. In a repeated hour, a fixed time is due once, and an
+    /// interval such as <c>*/15 * * * *</c> is due in both passes. Default: UTC.
     /// </summary>
     public TimeZoneInfo TimeZone { get; init; } = TimeZoneInfo.Utc;
 

@@ -31,16 +31,17 @@ public sealed class ScheduleTests
         Assert.Equal((At($"2027-01-01 {next}"), skipped), Parse("0 * * * *", new() { Missed = rule }).Next(At("2027-01-01"), At($"2027-01-01 {now}")));
 
     [Theory]
-    [InlineData("2027-03-27 01:30", "2027-03-28 01:00")] // 02:30 does not exist
-    [InlineData("2027-10-31 00:30", "2027-11-01 01:30")] // 02:30 exists twice
-    public void Occurrence_is_due_once_when_summer_time_begins_or_ends(string last, string next)
+    [InlineData("30 2 * * *", "2027-03-27 01:30", "2027-03-28 01:00")] // 02:30 does not exist
+    [InlineData("30 2 * * *", "2027-10-31 00:30", "2027-11-01 01:30")] // 02:30 exists twice
+    [InlineData("30 * * * *", "2027-10-31 00:30", "2027-10-31 01:30")]
+    public void Fixed_time_is_due_once_and_an_interval_goes_on_when_summer_time_changes(string cron, string last, string next)
     {
         TimeZoneInfo.TransitionTime Sunday(int month, int hour) =>
             TimeZoneInfo.TransitionTime.CreateFloatingDateRule(new(1, 1, 1, hour, 0, 0), month, 5, DayOfWeek.Sunday);
         var summer = TimeZoneInfo.AdjustmentRule.CreateAdjustmentRule(
             DateTime.MinValue, DateTime.MaxValue.Date, TimeSpan.FromHours(1), Sunday(3, 2), Sunday(10, 3));
         var zone = TimeZoneInfo.CreateCustomTimeZone("central", TimeSpan.FromHours(1), "", "", "", [summer]);
-        Assert.Equal(At(next), Parse("30 2 * * *", new() { TimeZone = zone }).Next(At(last), At(last)).Time);
+        Assert.Equal(At(next), Parse(cron, new() { TimeZone = zone }).Next(At(last), At(last)).Time);
     }
 
     [Theory]
