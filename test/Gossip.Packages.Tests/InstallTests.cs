@@ -101,6 +101,17 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.DoesNotContain("fail: Gossip", output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Cache_serves_the_factories_of_version_11_in_a_program_that_has_it()
+    {
+        await workshop.WithPackagesAsync();
+        var project = await NewProject.CreateAsync(workshop, "worker", "Caching");
+        await project.AddPackageAsync("Orleans.Gossip.Caching", workshop.Version);
+        await project.AddPackageAsync("Microsoft.Extensions.Caching.Hybrid", "11.0.1");
+
+        Assert.Contains("the price is new", await project.RunAsync(), StringComparison.Ordinal);
+    }
+
     /// <summary>Each program needs its package: two nodes use it together.</summary>
     [Theory]
     [InlineData("Protobuf", "received a message of protoc")]

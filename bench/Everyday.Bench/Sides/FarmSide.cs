@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using Gossip;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.SignalR;
@@ -102,7 +101,7 @@ internal sealed class FarmSide : Side
         for (var i = settings.Number; i < GroupSize; i += settings.Ports.Length)
         {
             var isLast = i + settings.Ports.Length >= GroupSize;
-            var transport = new Discarding(isLast && settings.Number > 0 ? Count : null);
+            var transport = new DiscardingPipe(isLast && settings.Number > 0 ? Count : null);
             var connection = new HubConnectionContext(new DefaultConnectionContext($"client-{i}") { Transport = transport }, new(), NullLoggerFactory.Instance)
             {
                 Protocol = Get<IHubProtocol>(),
@@ -114,35 +113,4 @@ internal sealed class FarmSide : Side
     }
 
     private sealed class Chat : Hub;
-
-    private sealed class Discarding(Func<bool>? count) : PipeWriter, IDuplexPipe
-    {
-        private readonly byte[] _buffer = new byte[ValueSize];
-
-        public PipeReader Input { get; } = PipeReader.Create(Stream.Null);
-
-        public PipeWriter Output => this;
-
-        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
-        {
-            count?.Invoke();
-            return default;
-        }
-
-        public override Memory<byte> GetMemory(int sizeHint = 0) => _buffer;
-
-        public override Span<byte> GetSpan(int sizeHint = 0) => _buffer;
-
-        public override void Advance(int bytes)
-        {
-        }
-
-        public override void CancelPendingFlush()
-        {
-        }
-
-        public override void Complete(Exception? exception = null)
-        {
-        }
-    }
 }

@@ -8,8 +8,11 @@ namespace Gossip.Caching;
 /// A <see cref="HybridCache"/> whose writes and removals reach the local copies of all nodes. .NET's own implementation offers no way to drop a copy
 /// that is just being loaded, and its removals by tag depend on the nodes' clocks.
 /// </summary>
-internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridValues values, HybridCacheOptions defaults, ILogger logger) : HybridCache
+/// <remarks>Gossip.Caching.Contexts has the subclass for version 11 of Microsoft.Extensions.</remarks>
+internal class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridValues values, HybridCacheOptions defaults, ILogger logger) : HybridCache
 {
+    private const HybridCacheEntryFlags DisableWrites = DisableLocalCacheWrite | DisableDistributedCacheWrite;
+
     /// <summary>As in .NET's own implementation.</summary>
     private static readonly TimeSpan DefaultExpiration = TimeSpan.FromMinutes(5);
 
@@ -21,18 +24,7 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
         Func<TState, CancellationToken, ValueTask<T>> factory,
         HybridCacheEntryOptions? options = null,
         IEnumerable<string>? tags = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(factory);
-        cancellationToken.ThrowIfCancellationRequested();
-        var flags = FlagsOf(options);
-        if (!CheckKey(key))
-        {
-            return flags.HasFlag(DisableUnderlyingData) ? default : factory(state, cancellationToken);
-        }
-
-        return FindCopy<T>(key, flags) is { } copy ? new(copy.Get()) : LoadSharedAsync(key, Describe(key, options, tags), state, factory, cancellationToken);
-    }
+        CancellationToken cancellationToken = default) => GetOrLoadAsync(key, state, factory, revise: null, options, tags, cancellationToken);
 
     public override async ValueTask SetAsync<T>(
         string key, T value, HybridCacheEntryOptions? options = null, IEnumerable<string>? tags = null, CancellationToken cancellationToken = default)
@@ -70,6 +62,29 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
     public override ValueTask RemoveByTagAsync(string tag, CancellationToken cancellationToken = default) =>
         tag is null ? default : cache.WriteAsync(CacheItem.Removal(Tag(tag)), hasLocalCopies: true, cancellationToken);
 
+    /// <summary>Gets a value, or computes it. After the factory has run, <paramref name="revise"/> can give the options that it has chosen.</summary>
+    protected ValueTask<T> GetOrLoadAsync<TState, T>(
+        string key,
+        TState state,
+        Func<TState, CancellationToken, ValueTask<T>> factory,
+        Func<TState, HybridCacheEntryOptions?>? revise,
+        HybridCacheEntryOptions? options,
+        IEnumerable<string>? tags,
+        CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(factory);
+        cancellationToken.ThrowIfCancellationRequested();
+        var flags = FlagsOf(options);
+        if (!CheckKey(key))
+        {
+            return flags.HasFlag(DisableUnderlyingData) ? default : factory(state, cancellationToken);
+        }
+
+        return FindCopy<T>(key, flags) is { } copy
+            ? new(copy.Get())
+            : LoadSharedAsync(key, Describe(key, options, tags), new Computation<TState, T>(state, factory, revise), cancellationToken);
+    }
+
     private static string Key(string key) => KeySpace.Key(KeySpace.Hybrid, key);
 
     private static string Tag(string tag) => KeySpace.Key(KeySpace.HybridTag, tag);
@@ -80,6 +95,10 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
         var local = options?.LocalCacheExpiration;
         return local is null || overall < local ? overall : local;
     }
+
+    /// <summary>A factory chooses where its value is kept, and for how long. The reads are over by then.</summary>
+    private static Entry Revise(Entry asked, Entry chosen) => new(
+        chosen.Item with { Tags = asked.Item.Tags }, (asked.Flags & ~DisableWrites) | (chosen.Flags & DisableWrites), chosen.LocalLifetime);
 
     private HybridCacheEntryFlags FlagsOf(HybridCacheEntryOptions? options) => options?.Flags ?? defaults.DefaultEntryOptions?.Flags ?? None;
 
@@ -123,24 +142,23 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
 
     /// <summary>An immutable value that is stored nowhere needs neither bytes nor a size, so its type need not be serializable.</summary>
     private (CacheItem Item, HybridValue<T> Value) Write<T>(Entry entry, T value) =>
-        HybridValue<T>.IsImmutable && entry.Flags.HasFlag(DisableLocalCacheWrite | DisableDistributedCacheWrite)
+        HybridValue<T>.IsImmutable && entry.Flags.HasFlag(DisableWrites)
             ? (entry.Item, HybridValues.Reused(value, entry.Item.Tags, 0))
             : values.Write(entry.Item, value);
 
-    private async ValueTask<T> LoadSharedAsync<TState, T>(
-        string key, Entry entry, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
+    private async ValueTask<T> LoadSharedAsync<TState, T>(string key, Entry entry, Computation<TState, T> computation, CancellationToken cancellationToken)
     {
         await cache.StartAsync(cancellationToken).ConfigureAwait(false);
         var value = await _loads.RunAsync(
             new(key, typeof(T), entry.Flags),
             entry.Item.Tags,
-            (watch, shared) => LoadAsync(entry, watch, () => factory(state, shared), shared),
+            (watch, shared) => LoadAsync(entry, watch, computation, shared),
             cancellationToken).ConfigureAwait(false);
         return ((HybridValue<T>)value).Get();
     }
 
     /// <summary>Reads the value from its owners, or else computes it. A failure of the cache does not fail the call.</summary>
-    private async Task<HybridValue> LoadAsync<T>(Entry entry, KeyWatch watch, Func<ValueTask<T>> compute, CancellationToken cancellationToken)
+    private async Task<HybridValue> LoadAsync<TState, T>(Entry entry, KeyWatch watch, Computation<TState, T> computation, CancellationToken cancellationToken)
     {
         Watermark? watermark = null;
         try
@@ -152,7 +170,8 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
                 return found;
             }
 
-            if ((entry.Flags & (DisableUnderlyingData | DisableDistributedCacheWrite)) == None)
+            var mayShare = computation.Revise is not null || !entry.Flags.HasFlag(DisableDistributedCacheWrite);
+            if (mayShare && !entry.Flags.HasFlag(DisableUnderlyingData))
             {
                 watermark = await cache.GetWatermarkAsync(entry.Item.Key, cancellationToken).ConfigureAwait(false);
             }
@@ -167,7 +186,13 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
             return HybridValues.Reused<T>(default!, [], 0);
         }
 
-        var (item, value) = Write(entry, await compute().ConfigureAwait(false));
+        var computed = await computation.Factory(computation.State, cancellationToken).ConfigureAwait(false);
+        if (computation.Revise?.Invoke(computation.State) is { } revised)
+        {
+            entry = Revise(entry, Describe(watch.Key, revised, tags: null));
+        }
+
+        var (item, value) = Write(entry, computed);
         if (entry.Flags.HasFlag(DisableDistributedCacheWrite))
         {
             copies.Keep(watch, value, entry.LocalLifetime, isLocalOnly: true);
@@ -223,4 +248,7 @@ internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, 
     }
 
     private sealed record Entry(CacheItem Item, HybridCacheEntryFlags Flags, TimeSpan LocalLifetime);
+
+    private sealed record Computation<TState, T>(
+        TState State, Func<TState, CancellationToken, ValueTask<T>> Factory, Func<TState, HybridCacheEntryOptions?>? Revise);
 }
