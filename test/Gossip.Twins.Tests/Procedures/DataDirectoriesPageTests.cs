@@ -7,7 +7,7 @@ namespace Gossip.Twins.Tests.Procedures;
 [Long]
 public sealed class DataDirectoriesPageTests
 {
-    private const string Page = "data-directories.md";
+    private const string Page = "recovery.md";
 
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code, false)]

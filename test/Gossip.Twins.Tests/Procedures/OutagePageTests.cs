@@ -10,7 +10,7 @@ public sealed class OutagePageTests
     [InlineData(ChosenIn.Code, true, false)]
     [InlineData(ChosenIn.Configuration, false, false)]
     [InlineData(ChosenIn.Configuration, true, true)]
-    [Follows("outage.md", "Voters are permanently lost", 3)]
+    [Follows("recovery.md", "Voters are permanently lost", 3)]
     public async Task Recovery_from_the_last_voter_keeps_reminders(ChosenIn chosen, bool lastVoterCrashes, bool hasMinimum)
     {
         await using var site = await ShopSite.CreateAsync(chosen, hasMinimum);
@@ -49,7 +49,7 @@ public sealed class OutagePageTests
     }
 
     [Fact(Explicit = true)]
-    [Follows("outage.md", "Only the table is lost", 6)]
+    [Follows("recovery.md", "Only the table is lost", 6)]
     public async Task Reminders_outlive_damage_to_every_copy_of_the_table()
     {
         const string Damaged = "this node's copy was damaged";
@@ -92,7 +92,7 @@ public sealed class OutagePageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("outage.md", "All data is lost", 5)]
+    [Follows("recovery.md", "All data is lost", 5)]
     public async Task Backup_brings_reminders_to_new_silos(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
@@ -128,7 +128,7 @@ public sealed class OutagePageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("outage.md", "Two clusters", 4)]
+    [Follows("recovery.md", "Two clusters", 4)]
     public async Task Second_cluster_is_exported_and_joins_the_first(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);

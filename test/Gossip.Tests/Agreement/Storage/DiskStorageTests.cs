@@ -221,7 +221,7 @@ public sealed partial class DiskStorageTests : IDisposable
         var advice = Assert.Throws<TableStoreException>(() => Open()).Message;
         var file = Path.Combine(_path, "use-anyway");
         Assert.Contains("docs/orleans/data-directories.md", advice, StringComparison.Ordinal);
-        Assert.Contains($"`{Path.GetFileName(file)}`", Wire.RepositoryFile.Read("docs", "orleans", "data-directories.md"), StringComparison.Ordinal);
+        Assert.Contains($"`{Path.GetFileName(file)}`", Wire.RepositoryFile.Read("docs", "orleans", "recovery.md"), StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
         await using (var store = Open())

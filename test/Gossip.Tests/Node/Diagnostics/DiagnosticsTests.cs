@@ -122,7 +122,7 @@ public sealed partial class DiagnosticsTests
         listener.Start();
         await using var cluster = await LocalCluster.StartAsync(1); // some instruments appear at the start
 
-        var documented = RepositoryFile.Read("docs", "reference", "signals.md").Split("| Metric | Meaning |\n|---|---|\n")[1].Split("\n\n")[0]
+        var documented = RepositoryFile.Read("docs", "operations", "monitoring.md").Split("| Metric | Meaning |\n|---|---|\n")[1].Split("\n\n")[0]
             .Split('\n').Select(static row => row.Split('|', StringSplitOptions.TrimEntries)).Select(static cells => $"{cells[1]} {cells[2]}");
         Assert.Equal(
             metrics.Values.OrderBy(static metric => metric.Name, StringComparer.Ordinal)

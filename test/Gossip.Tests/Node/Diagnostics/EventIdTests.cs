@@ -28,7 +28,7 @@ public sealed partial class EventIdTests
     [Fact]
     public void Event_ids_are_in_the_table_of_the_documentation()
     {
-        var ranges = RangePattern().Matches(RepositoryFile.Read("docs", "reference", "signals.md"))
+        var ranges = RangePattern().Matches(RepositoryFile.Read("docs", "operations", "monitoring.md"))
             .Select(match => (First: Number(match.Groups[1]), Last: Number(match.Groups[2])))
             .ToArray();
 
