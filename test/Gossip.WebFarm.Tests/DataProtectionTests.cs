@@ -34,7 +34,7 @@ public sealed class DataProtectionTests
         var cookies = apps.Select(static app => Protector(app).Protect("ann")).ToList();
         Assert.Single(await apps[0].Node().Store.ListAsync("data-protection/", Token));
         Assert.All(apps, app => Assert.All(cookies, cookie => Assert.Equal("ann", Protector(app).Unprotect(cookie))));
-        var sums = await Task.WhenAll(apps.Select(static app => app.MeasureAsync("gossip.data_protection.", "data-protection.md")));
+        var sums = await Task.WhenAll(apps.Select(static app => app.MeasureAsync("gossip.data_protection.", "web-farm.md")));
         Assert.Equal((3, 1), (sums.Sum(static sum => sum["keys"]), sums.Sum(static sum => sum["created"])));
     }
 

@@ -131,7 +131,7 @@ public sealed class ScheduleTests
         var app = await cluster.AddWebAsync(builder => builder.Services.AddSingleton(runs).AddGossipSchedule<FailingJob>("* * * * * *", Named));
 
         Assert.True((await runs.NextAsync()).Time < (await runs.NextAsync()).Time);
-        var sums = await app.MeasureAsync("gossip.schedule.", "schedules.md", async () =>
+        var sums = await app.MeasureAsync("gossip.schedule.", "web-farm.md", async () =>
         {
             for (var start = TimeProvider.System.GetUtcNow(); (await runs.NextAsync()).Time <= start;)
             {

@@ -30,7 +30,7 @@ public sealed class ServiceDiscoveryTests
         await UntilOfferedAsync(caller, 2);
         Assert.Equal(["one", "two"], (await AskAsync("http://orders")).Order());
         Assert.Equal(["one", "two"], (await AskAsync("https+http://ORDERS")).Order());
-        Assert.InRange((await caller.MeasureAsync("gossip.discovery.", "service-discovery.md"))["members"], 2, 3); // the caller offers itself too
+        Assert.InRange((await caller.MeasureAsync("gossip.discovery.", "web-farm.md"))["members"], 2, 3); // the caller offers itself too
         Assert.Equal(["caller"], await AskAsync($"{caller.Url()}"));
 
         Volatile.Write(ref isReady, false);

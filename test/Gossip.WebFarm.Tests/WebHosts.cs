@@ -57,7 +57,7 @@ internal static class WebHosts
         {
             if (instrument.Meter.Scope == app.Get<IMeterFactory>() && instrument.Name.StartsWith(prefix, StringComparison.Ordinal))
             {
-                Assert.Contains($"`{instrument.Name}`", RepositoryFile.Read("docs", "features", page), StringComparison.Ordinal);
+                Assert.Contains($"`{instrument.Name}`", RepositoryFile.Read("docs", "web", page), StringComparison.Ordinal);
                 listener.EnableMeasurementEvents(instrument);
             }
         };

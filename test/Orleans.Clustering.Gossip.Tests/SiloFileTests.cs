@@ -47,7 +47,7 @@ public partial class SiloFileTests
     [Fact]
     public void Silo_file_with_all_usings_compiles_with_the_documented_aliases()
     {
-        var aliases = Alias().Matches(RepositoryFile.Read("docs/reference/orleans.md"))
+        var aliases = Alias().Matches(RepositoryFile.Read("docs/reference/configuration.md"))
             .ToDictionary(static match => match.Groups["name"].Value, static match => match.Value, StringComparer.Ordinal);
 
         Assert.Equal(Errors("").Order(StringComparer.Ordinal), aliases.Keys.Select(static name => $"CS0104 {name}").Order(StringComparer.Ordinal));
