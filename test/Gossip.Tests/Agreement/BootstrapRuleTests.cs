@@ -1,7 +1,6 @@
 using System.Reflection;
 using Gossip.Agreement;
 using Gossip.Simulation.Registers;
-using Gossip.Tests.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Agreement;
@@ -25,26 +24,25 @@ public sealed class BootstrapRuleTests
         Assert.Contains("two registers", CreationExploration.Run(CreationScene.WithBugs[scene], faults: 1).Violation, StringComparison.Ordinal);
 
     [Fact]
-    public void Manual_lists_the_reasons_in_their_order() =>
-        Assert.Equal(Enum.GetNames<BootstrapReason>(), ReadTable("| Check | Reason | Applies if |").Select(static cells => cells[2]));
-
-    [Fact]
-    public void Manual_lists_each_way_with_its_conditions()
+    public void Each_mode_has_its_conditions()
     {
-        var ways = typeof(BootstrapMode).GetProperties(BindingFlags.Public | BindingFlags.Static);
-        var rows = ReadTable("| Mode | Conditions |");
+        string[] expected =
+        [
+            "Listed: NoOtherRegister, NoRivalList, EnoughNodes",
+            "Inferred: NoOtherRegister, SameInferredList, NoRivalList, EnoughNodes",
+            "Expected: NoOtherRegister, NoRivalList, NoSurplus, EnoughNodes",
+            "Alone: NoOtherRegister, SeedsHaveAnswered",
+            "Developer: NoOtherRegister, LowestPort",
+            "Platform: NoOtherRegister, ListedNodesConsent",
+            "Manual: HasLatestCopy",
+            "Never: ",
+            "NeverOnPlatform: ",
+        ];
+        var modes = typeof(BootstrapMode).GetProperties(BindingFlags.Public | BindingFlags.Static);
 
-        Assert.Equal(ways.Select(static way => way.Name), rows.Select(static cells => cells[1]));
-        Assert.Equal(ways.Select(NameConditions), rows.Select(static cells => cells[2]));
+        Assert.Equal(expected, modes.Select(static mode => $"{mode.Name}: {NameConditions(mode)}"));
 
-        static string NameConditions(PropertyInfo way) =>
-            string.Join(", ", ((BootstrapMode)way.GetValue(null)!).Conditions.Select(static condition => condition.Method.Name));
-    }
-
-    private static List<string[]> ReadTable(string header)
-    {
-        var page = RepositoryFile.Read("docs", "internals", "agreement.md").Replace("`", "", StringComparison.Ordinal);
-        var table = page.Split(header + "\n")[1].Split("\n\n")[0];
-        return [.. table.Split('\n').Skip(1).Select(static row => row.Split('|', StringSplitOptions.TrimEntries))];
+        static string NameConditions(PropertyInfo mode) =>
+            string.Join(", ", ((BootstrapMode)mode.GetValue(null)!).Conditions.Select(static condition => condition.Method.Name));
     }
 }

@@ -3,9 +3,24 @@ using Gossip.Primitives;
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Moves a proposer from one <see cref="ProposerPhase"/> to the next: on new work, on a majority, on a rejection and on a timeout. docs/internals/agreement.md
-/// has the table of transitions. Pure (no I/O or clocks).
+/// Moves a proposer from one <see cref="ProposerPhase"/> to the next: on new work, on a majority, on a rejection and on a timeout.
+/// Pure (no I/O or clocks).
 /// </summary>
+/// <remarks>
+/// <list type="bullet">
+/// <item><c>Idle</c> → <c>Preparing</c>: work is waiting, and the backoff has ended.</item>
+/// <item><c>Preparing</c> → <c>Leading</c>: a majority promises.</item>
+/// <item><c>Preparing</c> → <c>Preparing</c>, with a new ballot: an unreachable proposer has a higher ballot, or the epoch must be opened again.</item>
+/// <item><c>Leading</c> → <c>Accepting</c>: there is something to decide.</item>
+/// <item><c>Leading</c> → <c>Idle</c>: another proposer has replaced a large value, or a bootstrap needs more promises.</item>
+/// <item><c>Accepting</c> → <c>Leading</c>, or <c>Installing</c> if the value seals the epoch: a majority accepts.</item>
+/// <item><c>Preparing</c>, <c>Accepting</c> → <c>Idle</c>, with a backoff: an acceptor rejects the ballot, and the others give no majority in time.</item>
+/// <item><c>Preparing</c>, <c>Accepting</c> → <c>Idle</c>: a timeout finds no work left.</item>
+/// <item><c>Installing</c> → <c>Preparing</c>: a majority of the next voters enters the epoch.</item>
+/// <item>Any phase → <c>Idle</c>: the proposer learns of a later epoch, or of another register.</item>
+/// </list>
+/// Any other timeout resends the unanswered requests.
+/// </remarks>
 internal sealed class ProposerStateMachine(
     ProposerState state,
     PreparePhase prepare,

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Engine.Membership;
 
-/// <summary>The rows of the table in docs/internals/identity.md.</summary>
+/// <summary>The transitions that <see cref="IdentityClaim"/> documents.</summary>
 public sealed class IdentityClaimTests
 {
     private static readonly Guid ReplicaId = Guid.AllBitsSet;

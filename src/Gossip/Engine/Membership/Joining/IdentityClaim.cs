@@ -3,9 +3,22 @@ using Gossip.Primitives;
 namespace Gossip.Engine;
 
 /// <summary>
-/// Decides whether a node may use its id, if another process has it too. Pure. It outlasts the node's generations. docs/internals/identity.md has its table.
+/// Decides whether a node may use its id, if another process has it too. Pure. It outlasts the node's generations.
 /// </summary>
-/// <remarks>Both processes compare the same two statements, so they cannot both yield.</remarks>
+/// <remarks>
+/// Both processes compare the same two statements, so they cannot both yield. These are the transitions:
+/// <list type="bullet">
+/// <item><c>Joining</c> → <c>Outranked</c>: it meets a duplicate node with a higher precedence.</item>
+/// <item><c>Joining</c> → the same, and it tries that seed again: a member refuses the id, because it takes an earlier process for alive.</item>
+/// <item><c>Joining</c> → the same, and it tries the seeds again, for up to 5 s: the directory comes from another machine, and fixed seeds are silent.</item>
+/// <item><c>Joining</c> → <c>Held</c> if it knows a member, or else <c>Alone</c>: otherwise, when all seeds are tried.</item>
+/// <item><c>Outranked</c> → <c>Joining</c>, after a pause: the node has no data, and no member has accepted it.</item>
+/// <item><c>Outranked</c> → <c>Yielded</c>: otherwise.</item>
+/// <item><c>Joining</c>, <c>Outranked</c> → <c>Yielded</c>: a minute has passed.</item>
+/// <item><c>Alone</c> → <c>Held</c>: it meets a member, or is a majority of the table or the lock store.</item>
+/// <item><c>Alone</c> → <c>Yielded</c>: it meets a duplicate node with a higher precedence.</item>
+/// </list>
+/// </remarks>
 internal sealed class IdentityClaim
 {
     /// <summary>Outlasts the stop of a predecessor, and the time that older members need to find a crash, because they do not probe on a refusal.</summary>
