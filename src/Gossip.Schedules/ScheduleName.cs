@@ -1,3 +1,5 @@
+using static Gossip.Coordination.ScheduleEntries;
+
 namespace Gossip.Schedules;
 
 /// <summary>The name of a schedule within its application, and the store keys that follow from it.</summary>
@@ -6,10 +8,6 @@ namespace Gossip.Schedules;
 /// </remarks>
 internal sealed record ScheduleName(string Text, string? Application)
 {
-    private const string Records = "schedules";
-    private const string Expressions = "schedule-expressions";
-    private const string OwnerPrefix = "schedule-owners/";
-
     private string Owner => $"@{Uri.EscapeDataString(Application ?? "")}";
 
     public async Task<ScheduleKeys> ClaimAsync(IGossipStore store, CancellationToken cancellationToken)

@@ -164,6 +164,27 @@ public sealed class StoreBackupTests
         Assert.Equal("stays", await _new.Store.GetAsync<string>("a", Token));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Running_schedule_keeps_its_record_and_needs_no_overwrite(bool overwrite)
+    {
+        string[] ofSchedules = ["schedule-expressions/nightly", "schedule-expressions@shop/sums", "schedules/nightly", "schedules@shop/sums"];
+        foreach (var key in ofSchedules)
+        {
+            await _old.Store.SetAsync(key, "old", Token);
+            await _new.Store.SetAsync(key, "new", Token);
+        }
+
+        await _old.Store.SetAsync("schedules/of the application", "old", Token);
+
+        await ImportAsync(await ExportAsync(), new() { Overwrite = overwrite });
+
+        Assert.Equal(["new", "new", "new", "old", "new"], (await _new.Store.ListAsync(cancellationToken: Token)).Select(static entry => entry.ReadText()));
+        await _new.Store.SetAsync("schedules/of the application", "changed", Token);
+        Assert.Equal(StoreBackupFailure.KeyExists, (await Assert.ThrowsAsync<StoreBackupException>(async () => await ImportAsync(await ExportAsync()))).Failure);
+    }
+
     [Fact]
     public async Task Key_that_is_written_during_the_import_is_kept()
     {
