@@ -29,7 +29,7 @@ public sealed class OverlayTests
         Assert.Equal("re: there?", reply.ReadText());
     }
 
-    /// <summary>The overlay of docs/internals/network.md: each node has a name, and listens on a Unix socket of that name.</summary>
+    /// <summary>The overlay of docs/internals/wire.md: each node has a name, and listens on a Unix socket of that name.</summary>
     [Fact]
     public async Task Nodes_form_a_cluster_over_Unix_sockets()
     {

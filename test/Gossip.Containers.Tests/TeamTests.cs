@@ -51,7 +51,7 @@ public sealed class TeamTests(NodeImage image) : IDisposable
         }
 
         // The seeds move to loopback, so that no packet leaves the test's network.
-        var page = RepositoryFile.Read("docs", "orleans", "production.md");
+        var page = RepositoryFile.Read("docs", "orleans", "clustering.md");
         var settings = page.Split("```json")[1].Split("```")[0].Replace("10.0.0.", "127.0.0.", StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(Solution, "Tests", "production.json"), settings);
         var sources = $"""<configuration><packageSources><add key="gossip" value="{Packages}" /></packageSources></configuration>""";

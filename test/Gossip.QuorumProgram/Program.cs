@@ -36,6 +36,6 @@ return await TourProgram.RunAsync<NodeSettings>(args, Usage, flag: null, steps.N
     // Leaving this block ends the three processes and removes their data.
     await using var cluster = new Cluster();
     var succeeded = await steps.RunAsync(cluster, run);
-    run.Screen.Hint("Next: docs/features/table.md says how to use it, and docs/internals/agreement.md how it works.");
+    run.Screen.Hint("Next: docs/features/coordination.md says how to use it, and docs/internals/agreement.md how it works.");
     return succeeded;
 });

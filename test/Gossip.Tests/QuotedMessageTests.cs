@@ -7,7 +7,7 @@ namespace Gossip.Tests;
 /// <summary>Users search the manual for a message, and their tests wait for some, so the quotations must match the code.</summary>
 public sealed partial class QuotedMessageTests
 {
-    private static readonly string[] Folders = ["docs/orleans", "docs/operations", "docs/features", "docs/reference"];
+    private static readonly string[] Folders = ["docs/orleans", "docs/operations", "docs/features", "docs/web", "docs/reference"];
     private static readonly string[] NotMessages = ["empty your cache", "what is your load?", "an order was created", "Without Orleans", "Orleans alone"];
 
     /// <summary>The library's source, with the parts of each long string joined.</summary>

@@ -55,10 +55,10 @@ public sealed partial class ExamplesTests
     }
 
     [Theory]
-    [InlineData("docs/operations/operations.md")]
+    [InlineData("docs/orleans/storage.md")]
     [InlineData("docs/operations/security.md")]
     [InlineData("docs/reference/tool.md")]
-    [InlineData("docs/orleans/outage.md")]
+    [InlineData("docs/orleans/recovery.md")]
     [InlineData("docs/orleans/production.md")]
     [InlineData("docs/orleans/tutorial.md")]
     [InlineData("src/Gossip.Tool/README.md")]

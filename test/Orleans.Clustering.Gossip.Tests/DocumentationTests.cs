@@ -84,7 +84,7 @@ public partial class DocumentationTests
     [Slow]
     public void Readme_example_compiles_with_the_other_way_in()
     {
-        var code = Example().Matches(RepositoryFile.Read("README.md"))[3].Groups["code"].Value;
+        var code = Example().Matches(RepositoryFile.Read("README.md"))[0].Groups["code"].Value;
         var beside = code.Replace("// silo.", "silo.", StringComparison.Ordinal);
 
         Assert.NotEqual(code, beside);
@@ -97,7 +97,7 @@ public partial class DocumentationTests
     public void Example_of_Aspire_compiles()
     {
         const string project = "namespace Projects; public sealed class Shop : Aspire.Hosting.IProjectMetadata { public string ProjectPath => \"\"; }";
-        var code = AspireExample().Match(RepositoryFile.Read("docs", "orleans", "clustering.md")).Groups["code"].Value;
+        var code = AspireExample().Match(RepositoryFile.Read("docs", "operations", "discovery.md")).Groups["code"].Value;
         var here = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var packages = Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "samples", "OrleansAspire", "bin", here.Parent!.Name, here.Name), "Aspire.*.dll");
 

@@ -11,8 +11,8 @@ internal sealed class ExampleProgram : IDisposable
 {
     private static readonly string Tests = typeof(ExampleProgram).Assembly.Location;
 
-    public ExampleProgram(string page, int number = 1)
-        : this([RepositoryFile.Read(page).Split("```csharp")[number].Split("```")[0]])
+    public ExampleProgram(string page)
+        : this([RepositoryFile.Read(page).Split("```csharp")[1].Split("```")[0]])
     {
     }
 

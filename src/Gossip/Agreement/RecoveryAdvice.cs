@@ -13,7 +13,7 @@ internal static class RecoveryAdvice
     {
         var remedy = hasMinVoters
             ? "With Table.MinVoters, voters that stop keep their votes. Start them again, or see \"Forbidding a single disk\" in "
-                + "docs/orleans/data-directories.md."
+                + "docs/orleans/recovery.md."
             : "These voters have kept their votes on their disks. Start them again.";
         return $"{remedy} Run `gossip table recover` only if they are permanently lost: beside running voters, it would split the cluster.";
     }

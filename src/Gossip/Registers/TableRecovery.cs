@@ -11,7 +11,7 @@ namespace Gossip;
 /// </summary>
 /// <remarks>
 /// <see cref="GossipNode.RecoverAsync"/> recovers the table and the lock store in one call. No operator is needed if the cluster can prove that the voters'
-/// data is lost. It then recovers by itself; see docs/features/table.md.
+/// data is lost. It then recovers by itself; see docs/features/coordination.md.
 /// </remarks>
 public sealed class TableRecovery
 {

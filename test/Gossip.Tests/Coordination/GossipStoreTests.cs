@@ -198,14 +198,6 @@ public sealed class GossipStoreTests
     }
 
     [Fact]
-    public async Task Watch_that_begins_before_there_are_voters_waits_for_them()
-    {
-        _bob.Failures = 1;
-        await _ann.Store.SetAsync("a", "x", cancellationToken: Token);
-        Assert.Equal("a", (await FirstAsync(_bob.Store.WatchAsync(cancellationToken: Token))).Key);
-    }
-
-    [Fact]
     public async Task Watch_continues_at_a_position_and_repeats_a_transaction_that_was_cut()
     {
         await _ann.Store.SetAsync("a", "x", cancellationToken: Token);

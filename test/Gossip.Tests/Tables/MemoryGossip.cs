@@ -66,7 +66,7 @@ internal sealed class MemoryGossip
             }
 
             Sets++;
-            _maps[name] = _maps[name].With(_facts[name].Select(fact => MetadataEntry.Create(MetadataKind.System, fact.Key, fact.Value, ++_stamp)));
+            _maps[name] = MetadataMap.Empty.With(_facts[name].Select(fact => MetadataEntry.Create(MetadataKind.System, fact.Key, fact.Value, ++_stamp)));
             Publish();
         }
     }

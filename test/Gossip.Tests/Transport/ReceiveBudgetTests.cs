@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Transport;
 
 /// <summary>The memory that all connections share for unfinished frames.</summary>
+[Real]
 public sealed class ReceiveBudgetTests
 {
     private const int MiB = 1 << 20;
@@ -31,7 +32,6 @@ public sealed class ReceiveBudgetTests
     }
 
     [Fact]
-    [Real]
     public async Task Unfinished_frames_are_refused_by_name_while_a_peer_sends_large_ones()
     {
         await using var node = LoopbackNode.Start(static options => options with { ReceiveBytes = 4 * MiB, FirstFrameTimeout = TimeSpan.FromSeconds(2) });
@@ -60,7 +60,6 @@ public sealed class ReceiveBudgetTests
     }
 
     [Fact]
-    [Real]
     public async Task Peers_that_together_exceed_the_limit_take_turns_and_lose_nothing()
     {
         const int Frames = 12;

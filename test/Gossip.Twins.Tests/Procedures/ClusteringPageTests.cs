@@ -9,7 +9,7 @@ public sealed class ClusteringPageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("clustering.md", "Migrating from another provider", 4)]
+    [Follows("migration.md", "Migrating from another provider", 4)]
     public async Task Moving_from_redis_makes_one_cluster_and_keeps_reminders(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);
@@ -21,7 +21,7 @@ public sealed class ClusteringPageTests
         await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
 
         // Steps 1 and 2. A silo that starts too early refuses.
-        release = release.Add(Call.GossipClustering).Set(Manual.ReadSettings("clustering.md", "Several machines"));
+        release = release.Add(Call.GossipClustering).Set(Manual.ReadSettings("clustering.md", "Several machines")).Unset("Gossip:Table:DataDirectory");
         await site.OpenPortAndDistributeKeyAsync();
         var early = await site.AddServerAsync();
         await early.LaunchAsync(release);
@@ -43,8 +43,8 @@ public sealed class ClusteringPageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code)]
     [InlineData(ChosenIn.Configuration)]
-    [Follows("clustering.md", "Removing the library", 6)]
-    [Follows("clustering.md", "Migrating out of the store", 4)]
+    [Follows("migration.md", "Removing the library", 6)]
+    [Follows("migration.md", "Migrating out of the store", 4)]
     public async Task Going_back_to_redis_keeps_data_tags_and_messages(ChosenIn chosen)
     {
         await using var site = await ShopSite.CreateAsync(chosen);

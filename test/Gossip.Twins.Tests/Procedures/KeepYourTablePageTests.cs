@@ -56,7 +56,7 @@ public sealed class KeepYourTablePageTests
     [InlineData(ChosenIn.Configuration, Database.Redis)]
     [InlineData(ChosenIn.Configuration, Database.AzureTable)]
     [Follows("keep-your-table.md", "The store and locks", 3)]
-    [Follows("keep-your-table.md", "Copying reminders", 4)]
+    [Follows("migration.md", "Copying reminders", 4)]
     public async Task Reminders_move_to_the_store_and_back_and_outlast_crashes(ChosenIn chosen, Database database)
     {
         await using var site = await ShopSite.CreateAsync(chosen, database);

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Twins.Tests.Procedures;
 
-/// <summary>A product that customers install has one configuration, that of production.md. Only the ports of a machine's further programs differ.</summary>
+/// <summary>A product that customers install has one configuration, that of clustering.md. Only the ports of a machine's further programs differ.</summary>
 [Long]
 public sealed class ProductLifeTests
 {

@@ -101,7 +101,7 @@ public sealed class ProductionPageTests
     [Theory(Explicit = true)]
     [InlineData(ChosenIn.Code, 2)]
     [InlineData(ChosenIn.Configuration, 3)]
-    [Follows("production.md", "Changing the ClusterId", 3)]
+    [Follows("migration.md", "Changing the ClusterId", 3)]
     public async Task New_cluster_id_keeps_the_store_there_and_back(ChosenIn chosen, int siloCount)
     {
         await using var site = await ShopSite.CreateAsync(chosen);

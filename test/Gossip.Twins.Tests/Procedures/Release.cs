@@ -24,11 +24,12 @@ internal sealed record Release(ChosenIn Chosen, ShopRole Role = ShopRole.Silo)
 
     /// <summary>Gets the silos of a cluster without a database, with their reminders in the store.</summary>
     public static Release WithoutDatabase(ChosenIn chosen) =>
-        new Release(chosen).Set(Manual.ReadSettings("production.md", "Without a database")).Choose(Call.GossipClustering).Choose(Call.GossipReminders);
+        new Release(chosen).Set(Manual.ReadSettings("clustering.md", "Several machines")).Choose(Call.GossipClustering).Choose(Call.GossipReminders);
 
     /// <summary>Gets a client of a cluster without a database. It has only the ids and the seeds.</summary>
     public static Release GossipClient(ChosenIn chosen) => new Release(chosen, ShopRole.Client)
-        .Set(Manual.ReadSettings("clustering.md", "Several machines")).Unset("Gossip:BindAddress").Choose(Call.GossipClustering);
+        .Set(Manual.ReadSettings("clustering.md", "Several machines")).Unset("Gossip:BindAddress").Unset("Gossip:Table:DataDirectory")
+        .Choose(Call.GossipClustering);
 
     /// <summary>Adds a call after all others.</summary>
     public Release Add(Call call) => this with { Calls = Calls.Add(call) };

@@ -6,7 +6,7 @@ namespace Gossip.World;
 /// <param name="Rules">The rules that the cause can break.</param>
 internal sealed record KnownLimit(string Text, string Page, params string[] Rules) : Excuse(Text, Page)
 {
-    private const string OfTheDesign = "docs/orleans/data-directories.md#limits-of-the-design";
+    private const string OfTheDesign = "docs/orleans/recovery.md#limits-of-the-design";
 
     public static KnownLimit CopyOfOnlyVoter { get; } = new("a copy of the only voter found no running node", OfTheDesign, "writes-stay", "one-holder");
 

@@ -167,7 +167,7 @@ internal sealed class StatefulSet : IAsyncDisposable
         environment["Orleans__ClusterId"] = environment["Orleans__ServiceId"] = "pods";
         if (_manifest.StartsInOrder)
         {
-            environment["servicesStartConcurrently"] = "true"; // see docs/internals/node-list.md
+            environment["servicesStartConcurrently"] = "true"; // see docs/internals/voters.md
         }
 
         _pods[ordinal] = new Pod(_manifest, name, address, _program, environment, _log.Enqueue);

@@ -7,7 +7,7 @@ using Xunit;
 namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>
-/// Restores a backup of real silos into a cluster with another <c>ClusterId</c> and <c>ServiceId</c>, by the steps of docs/operations/backup.md.
+/// Restores a backup of real silos into a cluster with another <c>ClusterId</c> and <c>ServiceId</c>, by the steps of docs/orleans/recovery.md.
 /// </summary>
 [Real]
 public sealed class BackupTests

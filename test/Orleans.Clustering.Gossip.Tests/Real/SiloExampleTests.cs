@@ -9,20 +9,10 @@ namespace Orleans.Clustering.Gossip.Tests;
 public sealed class SiloExampleTests
 {
     [Fact]
-    public async Task First_example_of_the_readme_reaches_its_tag()
-    {
-        await using var network = await OwnNetwork.CreateAsync();
-        using var program = new ExampleProgram("README.md");
-        await using var silo = network.Start(program.Dll, "--contentRoot", program.Folder);
-
-        await silo.WhenAsync("A silo has joined.");
-    }
-
-    [Fact]
     public async Task Readme_silo_handles_the_message_of_its_grain_and_logs_plainly()
     {
         await using var network = await OwnNetwork.CreateAsync();
-        using var program = new ExampleProgram("README.md", number: 4);
+        using var program = new ExampleProgram("README.md");
         await using var silo = network.Start(program.Dll, "--contentRoot", program.Folder); // the folder of the tests has the appsettings.json of a sample
 
         await silo.WhenAsync("tea now costs 3");

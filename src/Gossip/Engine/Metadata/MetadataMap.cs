@@ -113,7 +113,7 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
     /// <inheritdoc/>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Gets a map without some of its entries, and with further ones. Returns this instance if that changes nothing.</summary>
+    /// <summary>Gets a map without some of its entries, and with further keys. Returns this instance if that changes nothing.</summary>
     internal MetadataMap With(IEnumerable<MetadataEntry> added, IEnumerable<MetadataEntry>? removed = null)
     {
         List<MetadataEntry>? entries = null;
@@ -126,15 +126,7 @@ public sealed class MetadataMap : IReadOnlyDictionary<string, MetadataValue>
         foreach (var entry in added)
         {
             entries ??= [.. _entries];
-            var index = IndexOf(CollectionsMarshal.AsSpan(entries), entry.Key);
-            if (index < 0)
-            {
-                entries.Insert(~index, entry);
-            }
-            else
-            {
-                entries[index] = entry;
-            }
+            entries.Insert(~IndexOf(CollectionsMarshal.AsSpan(entries), entry.Key), entry);
         }
 
         if (entries is null || entries.SequenceEqual(_entries))

@@ -220,7 +220,7 @@ public sealed partial class DiskStorageTests : IDisposable
         await MarkAsync();
         var advice = Assert.Throws<TableStoreException>(() => Open()).Message;
         var file = Path.Combine(_path, "use-anyway");
-        Assert.Contains("docs/orleans/data-directories.md", advice, StringComparison.Ordinal);
+        Assert.Contains("docs/orleans/recovery.md", advice, StringComparison.Ordinal);
         Assert.Contains($"`{Path.GetFileName(file)}`", Wire.RepositoryFile.Read("docs", "orleans", "recovery.md"), StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);

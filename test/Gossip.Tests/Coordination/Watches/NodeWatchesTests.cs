@@ -160,6 +160,23 @@ public sealed class NodeWatchesTests : IDisposable
     }
 
     [Fact]
+    public async Task Watch_that_begins_before_there_are_voters_waits_for_them()
+    {
+        await using var cluster = await GossipTestCluster.StartAsync(["a"], static options => options.Table = new() { InitialNodes = 3 }, cancellationToken: Token);
+        ConcurrentQueue<StoreChange> changes = [];
+        var watch = FollowAsync(cluster["a"], "config/", changes.Enqueue);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(45), Token);
+        Assert.Null(cluster["a"].Coordination.Host);
+
+        await cluster.AddAsync("b", cancellationToken: Token);
+        await cluster.AddAsync("c", cancellationToken: Token);
+        await cluster.RunAsync(cluster["b"].Store.SetAsync("config/a", 1, Token), Token);
+
+        Assert.False(watch.IsCompleted);
+        await cluster.UntilAsync(() => !changes.IsEmpty, cancellationToken: Token);
+    }
+
+    [Fact]
     public async Task Watch_that_begins_as_its_node_is_cut_off_waits()
     {
         await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");

@@ -26,7 +26,7 @@ internal sealed partial record TableRivalry([Field(1)] TableSide Own, [Field(2)]
             + ((MustStop ? Own : Other).HasMajority
                 ? "The stopped side's data is lost, so export its store first. "
                 : "The side to stop has no majority, but may have all earlier data. Isolate it, recover it, and export its store first. ")
-            + "Then follow \"Two clusters\" in docs/orleans/outage.md. If the groups should be separate, give them different cluster names.";
+            + "Then follow \"Two clusters\" in docs/orleans/recovery.md. If the groups should be separate, give them different cluster names.";
     }
 
     private static string Describe(TableSide side) => string.Create(

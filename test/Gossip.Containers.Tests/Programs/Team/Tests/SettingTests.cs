@@ -24,7 +24,7 @@ public sealed class SettingTests
     private static readonly X509Certificate2 Certificate = new CertificateRequest("CN=team", ECDsa.Create(), HashAlgorithmName.SHA256)
         .CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(5));
 
-    /// <summary>TeamTests take the file from docs/orleans/production.md.</summary>
+    /// <summary>TeamTests take the file from docs/orleans/clustering.md.</summary>
     [Fact]
     public Task Production_settings_in_json_keep_the_store() => AssertStoreOutlastsAllContainersAsync(Three()
         .WithFile("/app/appsettings.json", File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "production.json")))
