@@ -83,6 +83,11 @@ internal sealed class PacketSwitch(
 
     public void OnDisconnected(ITransportConnection connection, Exception? error)
     {
+        if (error is NoReceiveRoomException)
+        {
+            report.OnNoReceiveRoom(connection.RemoteEndpoint, error);
+        }
+
         var node = pump.Links.FindNode(connection);
         pump.Links.Remove(connection); // first, so that no service finds a client that is gone
         Notify(new LinkEvent(LinkEventKind.Closed, connection.IsReplaced ? default : connection.Peer, connection) { Node = node });

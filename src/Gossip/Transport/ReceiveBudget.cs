@@ -2,15 +2,24 @@ namespace Gossip.Transport;
 
 /// <summary>
 /// Limits the memory in which all connections of a node receive large frames. A connection reserves the room for a whole frame, and does not read while it
-/// waits for that. Connections whose peer has not identified itself share half of the limit, so they cannot make a member wait. Thread-safe.
+/// waits for that. Thread-safe.
 /// </summary>
+/// <remarks>
+/// A stranger, which has yet to deliver an accepted frame, must not make a peer wait, so all strangers share half of the limit. Slow uploads must not hold
+/// up ordinary writes and the lease renewals behind them, so an eighth is kept for a peer's modest frames, which also pass the queue.
+/// </remarks>
 internal sealed class ReceiveBudget(int limit)
 {
+    public const int ModestBytes = 256 * 1024;
+
     private readonly Lock _gate = new();
-    private readonly List<Request> _waiting = []; // oldest first
+    private readonly List<Request> _waiting = []; // the modest ones first, and otherwise the oldest
     private volatile bool _hasWaiting;
     private int _used;
     private int _usedByStrangers;
+
+    /// <summary>A quarter of the process's memory, so that only a small heap makes its peers wait.</summary>
+    public static int DefaultLimit { get; } = (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4, 32 << 20, 1 << 30);
 
     public int Limit => limit;
 
@@ -22,7 +31,8 @@ internal sealed class ReceiveBudget(int limit)
         lock (_gate)
         {
             var request = new Request(reservation, bytes, isStranger, Granted: null);
-            var mayGrow = !_waiting.Exists(IsWithinShare) && IsWithinShare(request) && IsWithinLimit(request);
+            var isNext = request.IsModest || !_waiting.Exists(IsWithinShare);
+            var mayGrow = isNext && IsWithinShare(request) && IsWithinLimit(request);
             if (bytes > reservation.Bytes && !mayGrow)
             {
                 return false;
@@ -40,7 +50,8 @@ internal sealed class ReceiveBudget(int limit)
         lock (_gate)
         {
             var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _waiting.Add(new Request(reservation, bytes, isStranger, granted));
+            var request = new Request(reservation, bytes, isStranger, granted);
+            _waiting.Insert(request.IsModest ? _waiting.TakeWhile(static other => other.IsModest).Count() : _waiting.Count, request);
             GrantInOrder();
             return granted.Task;
         }
@@ -57,7 +68,7 @@ internal sealed class ReceiveBudget(int limit)
         }
     }
 
-    private bool IsWithinLimit(Request request) => _used - request.Reservation.Bytes + request.Bytes <= limit;
+    private bool IsWithinLimit(Request request) => _used - request.Reservation.Bytes + request.Bytes <= (request.IsModest ? limit : limit - (limit / 8));
 
     private bool IsWithinShare(Request request) =>
         !request.IsStranger || _usedByStrangers - request.Reservation.BytesAsStranger + request.Bytes <= limit / 2;
@@ -93,5 +104,8 @@ internal sealed class ReceiveBudget(int limit)
         public int BytesAsStranger { get; set; }
     }
 
-    private sealed record Request(Reservation Reservation, int Bytes, bool IsStranger, TaskCompletionSource? Granted);
+    private sealed record Request(Reservation Reservation, int Bytes, bool IsStranger, TaskCompletionSource? Granted)
+    {
+        public bool IsModest => !IsStranger && Bytes <= ModestBytes;
+    }
 }

@@ -16,7 +16,7 @@ internal sealed class ReceiveRoom(ReceiveBudget budget, Scheduler scheduler)
     /// <summary>Reserves what the decoder's next read needs. Returns false if the connection must wait with <see cref="WaitAsync"/>.</summary>
     /// <param name="decoder">The connection's decoder.</param>
     /// <param name="hasEndedFrame">Whether the last read has completed a frame. Other connections then get their turn.</param>
-    /// <param name="isStranger">Whether the peer has not identified itself.</param>
+    /// <param name="isStranger">Whether the peer has yet to deliver a frame.</param>
     public bool TryReserve(FrameDecoder decoder, bool hasEndedFrame, bool isStranger)
     {
         var mustYield = hasEndedFrame && IsInTheWay;

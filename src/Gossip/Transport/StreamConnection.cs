@@ -76,7 +76,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     private bool IsAccepted => Dialled.IsNone;
 
-    private bool IsStranger => IsAccepted && Peer.IsNone;
+    /// <summary>The sink closes a connection whose frame is malformed, or not encrypted with a key of this node.</summary>
+    private bool IsStranger => IsAccepted && !HasReceivedFrame;
 
     /// <summary>Whether the link has ever been established.</summary>
     public bool IsEstablished => Volatile.Read(ref _established);
@@ -198,9 +199,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         else if (!isHandlingFrame && HasStalledWithoutRoom())
         {
             _counters.Oversize.Add();
-            Close(new TimeoutException(
-                $"A large frame made no progress for {_options.FirstFrameTimeout}, while unfinished frames fill the {table.Budget.Limit >> 20} MiB "
-                + "that all connections share. Peers that have not identified themselves get half of that."));
+            Close(new NoReceiveRoomException(table.Budget.Limit));
         }
         else if (IsAccepted && !HasReceivedFrame && HasExpired(_openedAt.Value, _options.FirstFrameTimeout))
         {

@@ -34,7 +34,7 @@ internal sealed record TransportOptions
     public int MaxFrameSize { get; init; } = FrameFormat.MaxSize + FrameFormat.ContextRoom;
 
     /// <summary>The memory in which all connections together receive large frames, in bytes. See <see cref="ReceiveBudget"/>.</summary>
-    public int ReceiveBytes { get; init; } = 64 * 1024 * 1024;
+    public int ReceiveBytes { get; init; } = ReceiveBudget.DefaultLimit;
 
     /// <summary>The size of a connection's send queue in bytes, including the bytes that are being written.</summary>
     public int SendQueueBytes { get; init; } = 8 * 1024 * 1024;

@@ -182,7 +182,8 @@ public sealed class StoreBackupTests
 
         Assert.Equal(["new", "new", "new", "old", "new"], (await _new.Store.ListAsync(cancellationToken: Token)).Select(static entry => entry.ReadText()));
         await _new.Store.SetAsync("schedules/of the application", "changed", Token);
-        Assert.Equal(StoreBackupFailure.KeyExists, (await Assert.ThrowsAsync<StoreBackupException>(async () => await ImportAsync(await ExportAsync()))).Failure);
+        var error = await Assert.ThrowsAsync<StoreBackupException>(async () => await ImportAsync(await ExportAsync()));
+        Assert.Equal(StoreBackupFailure.KeyExists, error.Failure);
     }
 
     [Fact]

@@ -13,16 +13,17 @@ public sealed class ReceiveBudgetTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void Strangers_share_half_and_members_wait_in_order()
+    public void Strangers_share_half_and_peers_wait_in_order_unless_their_frame_is_modest()
     {
-        var budget = new ReceiveBudget(8);
-        var rooms = Enumerable.Range(0, 5).Select(static _ => new ReceiveBudget.Reservation()).ToList();
-        Assert.True(budget.TryResize(rooms[0], 4, isStranger: true));
-        var stranger = budget.GrowAsync(rooms[1], 1, isStranger: true);
-        Assert.True(budget.TryResize(rooms[2], 3, isStranger: false));
-        var large = budget.GrowAsync(rooms[3], 4, isStranger: false);
+        var budget = new ReceiveBudget(16 * MiB);
+        var rooms = Enumerable.Range(0, 6).Select(static _ => new ReceiveBudget.Reservation()).ToList();
+        Assert.True(budget.TryResize(rooms[0], 8 * MiB, isStranger: true));
+        var stranger = budget.GrowAsync(rooms[1], MiB, isStranger: true);
+        Assert.True(budget.TryResize(rooms[2], 6 * MiB, isStranger: false));
+        var large = budget.GrowAsync(rooms[3], 4 * MiB, isStranger: false);
 
-        Assert.False(budget.TryResize(rooms[4], 1, isStranger: false));
+        Assert.False(budget.TryResize(rooms[4], MiB, isStranger: false));
+        Assert.True(budget.TryResize(rooms[5], ReceiveBudget.ModestBytes, isStranger: false));
         budget.Release(rooms[2]);
         Assert.True(large.IsCompleted);
         Assert.False(stranger.IsCompleted);
@@ -34,10 +35,10 @@ public sealed class ReceiveBudgetTests
     [Fact]
     public async Task Unfinished_frames_are_refused_by_name_while_a_peer_sends_large_ones()
     {
-        await using var node = LoopbackNode.Start(static options => options with { ReceiveBytes = 4 * MiB, FirstFrameTimeout = TimeSpan.FromSeconds(2) });
+        await using var node = LoopbackNode.Start(static options => options with { ReceiveBytes = 8 * MiB, FirstFrameTimeout = TimeSpan.FromSeconds(2) });
         await using var friend = LoopbackNode.Start();
         friend.Transport.TrySendFrame(node.Endpoint, [1]);
-        node.Transport.BindConnection((await node.Sink.Frames.NextAsync()).Connection, friend.Endpoint);
+        await node.Sink.Frames.NextAsync();
         byte[] unfinished = [.. FrameDecoderTests.LengthPrefix(MiB - 100), .. new byte[2 * FrameDecoder.InitialSize]];
         List<Socket> strangers = [];
         try
@@ -51,7 +52,7 @@ public sealed class ReceiveBudgetTests
             friend.Transport.TrySendFrame(node.Endpoint, new byte[MiB]);
 
             Assert.Equal(MiB, (await node.Sink.Frames.NextAsync()).Packet.Length);
-            Assert.Contains("4 MiB that all connections share", (await node.Sink.Disconnects.NextAsync()).Error!.Message, StringComparison.Ordinal);
+            Assert.Contains("8 MiB that all connections share", (await node.Sink.Disconnects.NextAsync()).Error!.Message, StringComparison.Ordinal);
         }
         finally
         {

@@ -89,6 +89,13 @@ internal static partial class GossipLog
     public static partial void AcceptFailed(ILogger logger, string address, string problem);
 
     [LoggerMessage(
+        129,
+        LogLevel.Warning,
+        "This node has closed the connection from {Address}. {Problem} If that is not one of your nodes, block it in a firewall. "
+            + "Otherwise give this process more memory, or send less at once.")]
+    public static partial void NoReceiveRoom(ILogger logger, string address, string problem);
+
+    [LoggerMessage(
         19, LogLevel.Error, "A NodeGroup callback threw for member {Member}. The group keeps running, but the callback's work for this member was not done.")]
     public static partial void GroupFunctionFailed(ILogger logger, NodeInstance member, Exception error);
 

@@ -100,6 +100,14 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
 
     public void OnAcceptFailed(in NodeEndpoint local, Exception error) => GossipLog.AcceptFailed(logger, local.ToString(), error.Message);
 
+    public void OnNoReceiveRoom(in NodeEndpoint from, Exception error)
+    {
+        if (_refusalLimit.TryAcquire())
+        {
+            GossipLog.NoReceiveRoom(logger, from.ToString(), error.Message);
+        }
+    }
+
     public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId)
     {
         if (!_keyLimit.TryAcquire())

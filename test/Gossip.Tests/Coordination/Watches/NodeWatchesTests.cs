@@ -162,7 +162,7 @@ public sealed class NodeWatchesTests : IDisposable
     [Fact]
     public async Task Watch_that_begins_before_there_are_voters_waits_for_them()
     {
-        await using var cluster = await GossipTestCluster.StartAsync(["a"], static options => options.Table = new() { InitialNodes = 3 }, cancellationToken: Token);
+        await using var cluster = await MemoryNodes.StartAsync(["a"], static options => options.Table = new() { InitialNodes = 3 });
         ConcurrentQueue<StoreChange> changes = [];
         var watch = FollowAsync(cluster["a"], "config/", changes.Enqueue);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(45), Token);
