@@ -40,6 +40,19 @@ public sealed class GrainTagTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Burst_spreads_over_the_tagged_silos_by_the_strategy_of_Orleans()
+    {
+        await _cluster.StartAsync(4);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(silo => _cluster.TagAsync(silo, "render")));
+
+        var used = await _cluster.FindAsync(_cluster.New<RenderTally>(60));
+
+        Assert.DoesNotContain(0, used);
+        Assert.InRange(used.Count, 2, 3);
+        Assert.Equal([1, 2, 3], await _cluster.FindAsync(_cluster.New<RandomRenderTally>(60)));
+    }
+
+    [Fact]
     public async Task Rule_holds_without_AddGossipPlacement()
     {
         await _cluster.AddAsync(static silo => silo.AddGossip(static options => options.Tags.Add("region-us")));

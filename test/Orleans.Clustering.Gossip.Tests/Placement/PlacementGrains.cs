@@ -133,6 +133,14 @@ public sealed class VersionedTally : AskingTally, IVersionedGrain;
 [RequireTag("gpu")]
 public sealed class GpuTally : AskingTally;
 
+[RequireTag("render")]
+[Orleans.Placement.ResourceOptimizedPlacement]
+public sealed class RenderTally : AskingTally;
+
+[RequireTag("render")]
+[Orleans.Placement.RandomPlacement]
+public sealed class RandomRenderTally : AskingTally;
+
 [RequireTagFrom<RegionTally>]
 public sealed class RegionTally : AskingTally, IGrainTagRule
 {
