@@ -162,18 +162,22 @@ public sealed class NodeWatchesTests : IDisposable
     [Fact]
     public async Task Watch_that_begins_before_there_are_voters_waits_for_them()
     {
-        await using var cluster = await MemoryNodes.StartAsync(["a"], static options => options.Table = new() { InitialNodes = 3 });
+        await using var cluster = await MemoryNodes.StartAsync(["seed"], static options => options.Table = null);
+        var first = await AddVoterAsync("a");
         ConcurrentQueue<StoreChange> changes = [];
-        var watch = FollowAsync(cluster["a"], "config/", changes.Enqueue);
+        var watch = FollowAsync(first, "config/", changes.Enqueue);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(45), Token);
-        Assert.Null(cluster["a"].Coordination.Host);
+        Assert.Null(first.Coordination.Host);
 
-        await cluster.AddAsync("b", cancellationToken: Token);
-        await cluster.AddAsync("c", cancellationToken: Token);
-        await cluster.RunAsync(cluster["b"].Store.SetAsync("config/a", 1, Token), Token);
+        await AddVoterAsync("b");
+        var last = await AddVoterAsync("c");
+        await cluster.UntilAsync(() => first.Coordination.Host is not null, cancellationToken: Token);
+        await cluster.RunAsync(last.Store.SetAsync("config/a", 1, Token), Token);
 
         Assert.False(watch.IsCompleted);
         await cluster.UntilAsync(() => !changes.IsEmpty, cancellationToken: Token);
+
+        Task<GossipNode> AddVoterAsync(string name) => cluster.AddAsync(name, static options => options.Table = new() { InitialNodes = 3 }, Token);
     }
 
     [Fact]
