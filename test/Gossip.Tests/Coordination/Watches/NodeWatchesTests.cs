@@ -162,7 +162,7 @@ public sealed class NodeWatchesTests : IDisposable
     [Fact]
     public async Task Watch_that_begins_before_there_are_voters_waits_for_them()
     {
-        await using var cluster = await MemoryNodes.StartAsync(["seed"], static options => options.Table = null);
+        await using var cluster = await MemoryNodes.StartAsync(["seed"], static options => options.Table = null, cancellationToken: Token);
         var first = await AddVoterAsync("a");
         ConcurrentQueue<StoreChange> changes = [];
         var watch = FollowAsync(first, "config/", changes.Enqueue);
