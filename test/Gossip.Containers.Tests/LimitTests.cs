@@ -1,3 +1,4 @@
+using DotNet.Testcontainers.Builders;
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
 using Gossip.Tests;
@@ -24,16 +25,10 @@ public sealed class LimitTests(NodeImage image) : ContainerTest(image)
     [Full]
     public async Task Node_with_a_full_disk_stops_voting_and_a_spare_replaces_it()
     {
-        var cluster = await StartAsync(Founders, static builder => builder
-            .WithEnvironment("Gossip__Table__DataDirectory", $"{DataFolder}/table")
-            .WithEnvironment("Gossip__Table__AcceptLoss", "true") // the small disk is in memory
-            .WithCreateParameterModifier(static container => container.HostConfig!.Tmpfs = new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                [DataFolder] = $"size={(container.Hostname == "node-0" ? SmallDisk : LargeDisk)}",
-            }));
+        var cluster = await StartAsync(Founders, WithDisk);
         var full = cluster.Nodes[0];
         await ContainerCluster.AwaitAsync(cluster.Nodes, static report => report.Table is { HasSeat: true, Acceptors: Founders });
-        var spare = await cluster.AddAsync();
+        var spare = await cluster.AddAsync(WithDisk); // only nodes with a directory vote beside others that have one
         await cluster.AwaitAllSeeAllAsync();
 
         await TableUse.BeginAsync(cluster.Nodes);
@@ -62,6 +57,14 @@ public sealed class LimitTests(NodeImage image) : ContainerTest(image)
         Assert.True(await TableUse.EndAsync(cluster) > 0);
         Assert.Equal(lives, await LivesAsync(cluster));
     }
+
+    private static ContainerBuilder WithDisk(ContainerBuilder builder) => builder
+        .WithEnvironment("Gossip__Table__DataDirectory", $"{DataFolder}/table")
+        .WithEnvironment("Gossip__Table__AcceptLoss", "true") // the small disk is in memory
+        .WithCreateParameterModifier(static container => container.HostConfig!.Tmpfs = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            [DataFolder] = $"size={(container.Hostname == "node-0" ? SmallDisk : LargeDisk)}",
+        });
 
     /// <summary>The process ids. A process that was killed for its memory has none.</summary>
     private static Task<int[]> LivesAsync(ContainerCluster cluster) => Task.WhenAll(cluster.Nodes.Select(static node => node.FindProcessAsync(Token)));
