@@ -123,6 +123,24 @@ public sealed class GrainCallOracleTests
             StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Error_of_a_worker_keeps_the_name_that_it_has_registered()
+    {
+        await using var cluster = new LocalCluster();
+        var silo = await cluster.AddAsync(static options =>
+        {
+            options.MessageTypes.AddCodec(new OrleansCodec(ValueNode.OrleansServices));
+            options.MessageTypes.Register<Circle>(MessageTypeNumber.FromName("round"));
+        });
+        var worker = await cluster.AddAsync(static options => options.MessageTypes.Register<Circle>(MessageTypeNumber.FromName("round")));
+        worker.Messages.Handle<Circle>(static (_, _, _) => default);
+        await cluster.FormedAsync();
+
+        var result = await silo.Messages.SendAsync(Target.Node(worker.Id), new Circle("red", 2), cancellationToken: Token);
+
+        Assert.Contains("Register<Circle>(MessageTypeNumber.FromName(\"round\"),", Assert.Single(result.Targets).Error, StringComparison.Ordinal);
+    }
+
     /// <summary>Describes all that a program can tell of a value: types, fields, kinds of time, comparers and shared references.</summary>
     private static string Describe(object? value, List<object> seen)
     {
