@@ -140,7 +140,7 @@ public sealed partial class TutorialTests
     [GeneratedRegex(@"Sent price (?<price>\d+) to (?<silos>\d+) silo", RegexOptions.ExplicitCapture)]
     private static partial Regex SentPrice();
 
-    [GeneratedRegex(@"(table|lock store)(?= is now kept by these voters: \w+, \w+, \w+)")]
+    [GeneratedRegex(@"(table|store)(?= is now kept by these voters: \w+, \w+, \w+)")]
     private static partial Regex ThreeVoters();
 
     [GeneratedRegex(@" Gossip\[(?<id>\d+)\] (?<text>.+)", RegexOptions.ExplicitCapture)]

@@ -156,6 +156,7 @@ internal sealed class StatefulSet : IAsyncDisposable
         }
 
         environment["Gossip__DnsServers__0"] = $"{_dns.Endpoint}"; // which the cluster writes to /etc/resolv.conf
+        environment["Gossip__Table__Founding"] = "Never"; // as for real pods: only a cluster on loopback starts by itself
         environment["Logging__LogLevel__Default"] = "Warning";
         environment["Logging__LogLevel__Gossip"] = "Information";
         environment["Logging__LogLevel__Orleans.Clustering"] = "Information";
