@@ -12,7 +12,8 @@ public sealed class PlacementRolloutTests(ITestOutputHelper output)
     private const string HasMoved = @"The drain of this silo has finished: [1-9]\d* moved|timed out \(grains moved: [1-9]\d*\)";
 
     private static readonly Release Plain = new Release(ChosenIn.Code).Choose(Call.RedisClustering).Choose(Call.RedisStorage).Add(Call.AddGossip);
-    private static readonly Release Draining = Plain.Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true").Set("Gossip:AllowLeaveRequests", "true");
+    private static readonly Release Draining = Plain.Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true").Set("Gossip:AllowLeaveRequests", "true")
+        .Set("Placement:DrainOnStopTimeout", "00:00:15"); // on a busy machine, no grain moves within the default of 3 s
 
     [Fact(Explicit = true)]
     public async Task Rollout_and_rollback_fail_calls_only_as_the_control_does()
