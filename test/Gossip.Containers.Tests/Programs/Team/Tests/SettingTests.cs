@@ -70,8 +70,12 @@ public sealed class SettingTests
     [InlineData("InitialNodes")]
     [InlineData("Votes")]
     [InlineData("WithPorts")]
-    public async Task Setting_in_code_that_cannot_work_is_named(string setting) =>
-        Assert.Contains(setting, await Three().WithVariable("InCode", setting).ReadFailureAsync());
+    public async Task Setting_in_code_that_cannot_work_is_named(string setting)
+    {
+        var failure = await Three().WithVariable("InCode", setting).ReadFailureAsync();
+
+        Assert.True(failure.Contains(setting, StringComparison.Ordinal), failure); // Assert.Contains would cut the message short
+    }
 
     private static SiloClusterBuilder WithSiloTls(SiloClusterBuilder builder) => builder
         .WithFile("/secrets/tls.pem", $"{Certificate.ExportCertificatePem()}\n{Certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}")
