@@ -45,14 +45,14 @@ internal sealed class TestSiloCheck(IOptions<GossipClusteringOptions> options, I
         var hosts = machine.Resolve(AddressRule.HostOf(address));
         if (hosts.Count > 0 && !hosts.Any(host => MachineAddresses.IsUnspecified(host) || IsOwn(host)))
         {
-            yield return $"InitialNodes is '{address}', which is not the container's address. Move that setting from the code to the section Gossip.";
+            yield return $"{option} is '{address}', which is not the container's address. Move that setting from the code to the section Gossip.";
         }
 
         var advertisedPort = node.AdvertiseAddress is { } advertised ? GossipPorts.PortOf(advertised) : 0;
         var port = advertisedPort == 0 && node.BindAddress is { } bind ? GossipPorts.PortOf(bind) : advertisedPort;
         if (port != 0 && !IsPublished(port))
         {
-            yield return FormattableString.Invariant($"InitialNodes has the port {port}, which the test does not publish. {UseWithPorts}");
+            yield return FormattableString.Invariant($"{option} has the port {port}, which the test does not publish. {UseWithPorts}");
         }
     }
 
