@@ -68,7 +68,7 @@ internal static class ShortCalls
 {
     public static async Task RunAsync()
     {
-        var services = new ServiceCollection().AddGossipHandler<Desk>().AddGossipNode(options =>
+        var services = new ServiceCollection().AddGossipHandler<Desk>().AddGossip(options =>
         {
             options.ClusterName = "short-calls";
             options.BindAddress = "127.0.0.1:0";

@@ -32,8 +32,8 @@ while (Console.ReadLine() is { } line)
 
 async Task<string> WaitForVotersAsync()
 {
-    while (await node.GetTableStatusAsync() is not { IsVoter: true, Acceptors.Length: Voters }
-        || await node.GetCoordinationStatusAsync() is not { IsVoter: true, Acceptors.Length: Voters })
+    while (await node.GetTableStatusAsync() is not { IsVoter: true, Voters.Length: Voters }
+        || await node.GetCoordinationStatusAsync() is not { IsVoter: true, Voters.Length: Voters })
     {
         await Task.Delay(100);
     }
