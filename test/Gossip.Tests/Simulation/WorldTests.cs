@@ -45,7 +45,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("caches 1 1 crash-beside-cut-link", "skipped-copy", "lost entry")]
     [InlineData("caches 1 1 two-of-five-fail", "skipped-copy", "lost entry")]
     [InlineData("scripts cut-link", "no-relay", "delay")]
-    [InlineData("scripts publisher-before-seed", "no-handover", "publications")]
+    [InlineData("scripts 1 10 publisher-before-seed", "no-handover", "publications")]
     [InlineData("scripts 1 4 client-between-two-clusters", "no-handover", "publications")]
     [InlineData("scripts min-voters-any-two-resume", "ignored-min-voters", "min-voters")]
     [InlineData("scripts one-to-three", "trusted-directories", "never")]
