@@ -15,6 +15,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     private readonly HashSet<Guid> _reportedRivals = [];
     private RegisterId _followedEpoch;
     private Configuration? _recordedConfiguration;
+    private bool _hasSeenMembers;
 
     private bool HasNoCopy => context.Known is null && context.Acceptor is { Value: null, PreviousValue: null };
 
@@ -76,6 +77,8 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
                 Follow(now, notice.HistoryId, configuration, peer);
             }
         }
+
+        _hasSeenMembers = true;
     }
 
     /// <summary>Follows an epoch, if it is a later epoch of this node's register, or belongs to a register that this node may switch to.</summary>
@@ -217,13 +220,14 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
 
     /// <summary>
     /// Decides whether to switch to another register. A node stays with its register while that register has a majority. Otherwise it switches to a
-    /// successor, or to an unrelated register if <see cref="WouldAdopt"/> allows it. Two successors of one register never merge.
+    /// successor, or to an unrelated register if <see cref="WouldAdopt"/> allows it. <see cref="WouldGiveWay"/> is the exception. Two successors of one
+    /// register never merge.
     /// </summary>
     /// <returns>True if the node should switch. In that case, this method has logged and announced the switch.</returns>
     private bool TryPrepareSwitch(HistoryId historyId, Configuration configuration, AgreementPeer? source)
     {
         var succeeds = historyId.Succeeds(context.HistoryId);
-        if (WouldFollow(historyId) || WouldAdopt(historyId, configuration) || WouldCatchUp(historyId, source))
+        if (WouldFollow(historyId) || WouldGiveWay(historyId, source) || WouldAdopt(historyId, configuration) || WouldCatchUp(historyId, source))
         {
             var kind = succeeds ? AgreementEventKind.Superseded : AgreementEventKind.Adopted;
             context.Report(kind, $"its id has changed from {context.HistoryId} to {historyId}");
@@ -244,6 +248,13 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     }
 
     private bool WouldFollow(HistoryId historyId) => historyId.Succeeds(context.HistoryId) && !context.IsQuorate;
+
+    /// <summary>
+    /// Whether this node starts as the only voter, and learns from a running member that it was given up. It is a majority by itself, so it would serve
+    /// its old data beside the successor. Later it stays, because its own callers may then depend on that data.
+    /// </summary>
+    private bool WouldGiveWay(HistoryId historyId, AgreementPeer? source) =>
+        !_hasSeenMembers && source is { IsPresent: true } && context.Configuration is { Acceptors: [_] } && historyId.Succeeds(context.HistoryId);
 
     /// <summary>
     /// Whether this node would skip several successions. A new node can learn a register from the last notice of a member that died long ago. It must not

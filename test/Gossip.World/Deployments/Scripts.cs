@@ -57,6 +57,8 @@ internal static class Scripts
         ["one-to-three"] = On(new(1, Seeds: 1, Directories.All), EmptyDirectories.GrowWhileDownAsync),
         ["empty-directory-beside-workers"] = On(new(3, Seeds: 3), EmptyDirectories.WaitBesideWorkersAsync),
         ["one-of-two-disks-lost"] = On(TwoDisks.Pair, TwoDisks.LoseOneOfTwoAsync),
+        ["only-voter-returns"] = On(Copies.Three, ReturningVoter.AfterShrinkingAsync),
+        ["only-voter-returns-to-workers"] = On(new(1, Seeds: 1, Directories.All), ReturningVoter.BesideWorkersAsync),
         ["stop-together"] = On(Copies.Three, ThreeVoters.ResumeWithAnyTwoAsync),
         ["stop-together-beside-writer"] = On(Copies.Three, ThreeVoters.WriteWhileAllStopAsync, ThreeVoters.AddLastWriter),
         ["stop-together-beside-drain"] = On(Copies.Three, ThreeVoters.DrainWhileAllStopAsync, ThreeVoters.AddLastWriter),
