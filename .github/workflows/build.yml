@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: .ci/run audit
 
   build:
@@ -35,7 +35,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: .ci/run format build precompile
       # An artifact of single files would lose their permissions.
       - name: Pack the built programs
@@ -69,7 +69,7 @@ jobs:
           fetch-depth: 0 # some tests read released versions from the history
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: actions/download-artifact@v6
         with:
           name: built
@@ -96,7 +96,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: .ci/run unit slow virtual sockets native
       - uses: actions/upload-artifact@v5
         if: failure()

@@ -40,7 +40,7 @@ jobs:
           fetch-depth: 0 # released versions come from the history
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       # Root installs the programs of the tests, and makes the networks.
       - run: sudo -E env "PATH=$PATH" .ci/run ${{ matrix.stages }}
       - name: Make the silos' data directories readable
@@ -60,7 +60,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - name: Put that SDK into an image

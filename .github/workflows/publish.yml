@@ -46,7 +46,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: .ci/audit
         env:
           GOSSIP_REQUIRE_AUDIT: 1
@@ -60,7 +60,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: dotnet pack Orleans.Gossip.sln -c Release -o packages -p:GossipStrict=true -p:Version=${{ needs.version.outputs.number }}
         env:
           # With this list, the tool's package only points to those of the next job. On the command line, semicolons would separate properties.
@@ -88,7 +88,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: dotnet pack src/Gossip.Tool -c Release -r ${{ matrix.rid }} -o packages -p:GossipStrict=true -p:Version=${{ needs.version.outputs.number }}
       - uses: actions/upload-artifact@v5
         with:
@@ -103,7 +103,7 @@ jobs:
     steps:
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: actions/download-artifact@v6
         with:
           pattern: tool-*

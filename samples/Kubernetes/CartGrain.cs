@@ -37,7 +37,7 @@ internal sealed class CartGrain([PersistentState("cart", "carts")] IPersistentSt
     {
         if (_isChanged)
         {
-            await Console.Out.WriteLineAsync($"Saving cart {this.GetPrimaryKeyLong()}.");
+            await Console.Out.WriteLineAsync($"Saving cart {this.GetPrimaryKeyLong()}.", cancellationToken);
             await Task.Delay(_saveDelay, cancellationToken); // imitates slow work
             await cart.WriteStateAsync(cancellationToken);
         }

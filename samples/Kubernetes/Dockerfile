@@ -1,4 +1,4 @@
-# DOTNET_SDK is an image with the .NET 10 SDK, and DOTNET_ASPNET one with the ASP.NET Core 10 runtime.
+# DOTNET_SDK is an image with the .NET 11 SDK, and DOTNET_ASPNET one with the ASP.NET Core 11 runtime.
 ARG DOTNET_SDK=scratch
 ARG DOTNET_ASPNET=${DOTNET_SDK}
 FROM ${DOTNET_SDK} AS build

@@ -1,4 +1,4 @@
-# DOTNET_SDK is an image with the .NET 10 SDK.
+# DOTNET_SDK is an image with the .NET 11 SDK.
 ARG DOTNET_SDK=scratch
 FROM ${DOTNET_SDK}
 COPY . /src/

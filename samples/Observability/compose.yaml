@@ -1,6 +1,6 @@
 # The sample with Prometheus (http://127.0.0.1:9090) and Grafana (http://127.0.0.1:3000, no login):
 #
-#   export DOTNET_SDK=...    the official image of the .NET 10 SDK
+#   export DOTNET_SDK=...    the official image of the .NET 11 SDK
 #   docker compose -f samples/Observability/compose.yaml up --build
 services:
   nodes:
@@ -8,7 +8,7 @@ services:
       context: ../..
       dockerfile: samples/Observability/Dockerfile
       args:
-        DOTNET_SDK: ${DOTNET_SDK:?name the official image of the .NET 10 SDK}
+        DOTNET_SDK: ${DOTNET_SDK:?name the official image of the .NET 11 SDK}
     environment:
       ASPNETCORE_URLS: http://+:9464
   prometheus:

@@ -1,4 +1,4 @@
-# The context is the compiled silo or web client. ASPNET_RUNTIME is an image with the ASP.NET Core 10 runtime.
+# The context is the compiled silo or web client. ASPNET_RUNTIME is an image with the ASP.NET Core 11 runtime.
 ARG ASPNET_RUNTIME=scratch
 FROM ${ASPNET_RUNTIME}
 WORKDIR /app

@@ -3,7 +3,7 @@ name: shop
 
 x-build: &build
   dockerfile: ../../../../../Dockerfile
-  args: { ASPNET_RUNTIME: "${ASPNET_RUNTIME:?name the official image of the ASP.NET Core 10 runtime}" }
+  args: { ASPNET_RUNTIME: "${ASPNET_RUNTIME:?name the official image of the ASP.NET Core 11 runtime}" }
 
 x-process: &process
   env_file: ${COMPOSE_PROFILES:-gossip}.env
@@ -16,7 +16,7 @@ x-process: &process
 
 x-silo: &silo
   <<: *process
-  build: { <<: *build, context: Shop.Silo/bin/Release/net10.0/publish }
+  build: { <<: *build, context: Shop.Silo/bin/Release/net11.0/publish }
   entrypoint: dotnet Shop.Silo.dll
 
 services:
@@ -25,7 +25,7 @@ services:
   cy: { <<: *silo, command: "--Gossip:NodeId=cy --Gossip:Tags=packing", volumes: [ "cy:/data" ] }
   web:
     <<: *process
-    build: { <<: *build, context: Shop.Web/bin/Release/net10.0/publish }
+    build: { <<: *build, context: Shop.Web/bin/Release/net11.0/publish }
     entrypoint: dotnet Shop.Web.dll
     ports: [ "127.0.0.1:8080:8080" ]
   redis:

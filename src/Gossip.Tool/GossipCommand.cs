@@ -27,13 +27,14 @@ internal static class GossipCommand
         {
             await terminal.Error.WriteLineAsync(
                 $"'{UntrustedText.Clean(misspelt, UntrustedText.MaxQuoted)}' is not an option of `{parsed.CommandResult.Command.Name}`; --help lists them. "
-                + "To pass it as an argument, put it after all options and --.");
+                + "To pass it as an argument, put it after all options and --.",
+                CancellationToken.None);
             return ExitCode.Usage;
         }
 
         if (parsed.Action is not (HelpWithExamples or ParseErrorAction) && EmptyWords.Find(parsed) is { } empty)
         {
-            await terminal.Error.WriteLineAsync($"{empty} Give it a value. In a script, check that its variable is set.");
+            await terminal.Error.WriteLineAsync($"{empty} Give it a value. In a script, check that its variable is set.", CancellationToken.None);
             return ExitCode.Usage;
         }
 

@@ -80,7 +80,7 @@ public sealed class SiloClusterTests(NodeImage image)
     public async Task Image_of_a_project_is_removed_with_the_cluster()
     {
         var project = Directory.CreateTempSubdirectory("gossip-project-");
-        const string Project = """<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>""";
+        const string Project = """<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup></Project>""";
         await File.WriteAllTextAsync(Path.Combine(project.FullName, "Empty.csproj"), Project, Token);
         await using var cluster = image.ThreeSilos().Build();
         using var docker = new DockerClientBuilder().Build();

@@ -1,8 +1,8 @@
 # There are two targets. The last stage, which `docker compose` builds, compiles the program from the sources. The tests build
 # `--target compiled`, whose context is a folder of compiled files.
 #
-#   DOTNET_SDK      an image with the .NET 10 SDK
-#   ASPNET_RUNTIME  an image with the ASP.NET Core 10 runtime
+#   DOTNET_SDK      an image with the .NET 11 SDK
+#   ASPNET_RUNTIME  an image with the ASP.NET Core 11 runtime
 ARG DOTNET_SDK=scratch
 ARG ASPNET_RUNTIME
 

@@ -1,6 +1,6 @@
 # A cluster of any size whose nodes find each other by DNS: the name "node" stands for all containers of the service.
 #
-#   export DOTNET_SDK=... ASPNET_RUNTIME=...    the official images of the .NET 10 SDK and of the ASP.NET Core 10 runtime
+#   export DOTNET_SDK=... ASPNET_RUNTIME=...    the official images of the .NET 11 SDK and of the ASP.NET Core 11 runtime
 #   export GOSSIP_KEY=$(openssl rand -base64 32)
 #   docker compose -f test/Gossip.NodeProgram/compose.yaml up --build --scale node=5
 #
@@ -13,8 +13,8 @@ services:
       context: ../..
       dockerfile: test/Gossip.NodeProgram/Dockerfile
       args:
-        DOTNET_SDK: ${DOTNET_SDK:?name the official image of the .NET 10 SDK}
-        ASPNET_RUNTIME: ${ASPNET_RUNTIME:?name the official image of the ASP.NET Core 10 runtime}
+        DOTNET_SDK: ${DOTNET_SDK:?name the official image of the .NET 11 SDK}
+        ASPNET_RUNTIME: ${ASPNET_RUNTIME:?name the official image of the ASP.NET Core 11 runtime}
     environment:
       Gossip__ClusterName: compose
       Gossip__BindAddress: 0.0.0.0:7946

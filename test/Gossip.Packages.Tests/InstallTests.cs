@@ -102,12 +102,11 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     }
 
     [Fact]
-    public async Task Cache_serves_the_factories_of_version_11_in_a_program_that_has_it()
+    public async Task Cache_serves_a_factory_that_gets_an_entry_context()
     {
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "worker", "Caching");
         await project.AddPackageAsync("Orleans.Gossip.Caching", workshop.Version);
-        await project.AddPackageAsync("Microsoft.Extensions.Caching.Hybrid", "11.0.1");
 
         Assert.Contains("the price is new", await project.RunAsync(), StringComparison.Ordinal);
     }
@@ -137,7 +136,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Skipping.Unless(Workshop.HasProgram("clang") || Workshop.HasProgram("gcc"), "The compiler of native AOT needs the linker of clang or gcc.");
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "console", "Native");
-        await project.AddPackageAsync("Microsoft.Extensions.DependencyInjection", "10.0.0");
+        await project.AddPackageAsync("Microsoft.Extensions.DependencyInjection", "11.0.0");
         await project.AddPackageAsync("Orleans.Gossip", workshop.Version);
         var (program, output) = await project.PublishNativeAsync();
         Assert.Contains("GOSSIP001: MessagePack generates code at run time for the attributes of Letter", output, StringComparison.Ordinal);
@@ -191,7 +190,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await using var agent = TestProcess.Start(
             "dotnet",
             [
-                Path.Combine(folder, "tools", "net10.0", "any", "Gossip.Tool.dll"),
+                Path.Combine(folder, "tools", "net11.0", "any", "Gossip.Tool.dll"),
                 "agent",
                 "--option", $"BindAddress={address}",
                 "--on-request", "129=cat",
@@ -314,7 +313,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await workshop.WithPackagesAsync();
         using var archive = ZipFile.OpenRead(Path.Combine(workshop.Packages, $"Orleans.Gossip.{workshop.Version}.nupkg"));
         using var assembly = new MemoryStream();
-        using (var entry = archive.GetEntry("runtimes/linux-x64/lib/net10.0/Gossip.dll")!.Open())
+        using (var entry = archive.GetEntry("runtimes/linux-x64/lib/net11.0/Gossip.dll")!.Open())
         {
             await entry.CopyToAsync(assembly, TestContext.Current.CancellationToken);
         }

@@ -66,7 +66,7 @@ public sealed partial class StageTests
     /// <summary>Lists the tests that any of the filters selects, or all tests if there is no filter.</summary>
     private static async Task<List<ListedTest>> ListAsync(string project, List<string> filters)
     {
-        var assembly = Path.Combine(Build.Checkout, "test", project, "bin", "Debug", "net10.0", $"{project}.dll");
+        var assembly = Path.Combine(Build.Checkout, "test", project, "bin", "Debug", "net11.0", $"{project}.dll");
         string[] filter = filters.Count == 0 ? [] : ["-filterVSTest", string.Join('|', filters.Select(static each => $"({each})"))];
         var start = new ProcessStartInfo("dotnet", ["exec", assembly, "-noLogo", "-noColor", "-preEnumerateTheories", "-list", "full/json", .. filter]);
 

@@ -107,8 +107,7 @@ public sealed class MessageTests(ToolCluster cluster) : IClassFixture<ToolCluste
             MessagePayload.From(
                 new Dictionary<string, int> { ["count"] = 2 },
                 MessagePackCodec.Default,
-                (System.Text.Json.Serialization.Metadata.JsonTypeInfo<Dictionary<string, int>>)JsonSerializerOptions.Web.GetTypeInfo(
-                    typeof(Dictionary<string, int>))),
+                JsonSerializerOptions.Web.GetTypeInfo<Dictionary<string, int>>()),
             cancellationToken: Token);
 
         Assert.True(sent.Succeeded, sent.ToString());

@@ -29,11 +29,11 @@ public sealed partial class DocumentedSettingsTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Json_examples_set_options(string page)
+    public async Task Json_examples_set_options(string page)
     {
         foreach (Match example in Example().Matches(RepositoryFile.Read(page)))
         {
-            Check(example.Groups["json"].Value);
+            await CheckAsync(example.Groups["json"].Value);
         }
     }
 
@@ -47,7 +47,7 @@ public sealed partial class DocumentedSettingsTests
         Assert.Empty(unknown);
     }
 
-    private static void Check(string json)
+    private static async Task CheckAsync(string json)
     {
         var sections = JsonElement.Parse(json).EnumerateObject().Select(static section => section.Name).ToList();
         Assert.Empty(sections.Except(["Orleans", "Gossip", "Logging"]));
@@ -79,7 +79,11 @@ public sealed partial class DocumentedSettingsTests
             validator.ValidateConfiguration();
         }
 
-        host.Services.GetService<IStartupValidator>()?.Validate();
+        foreach (var validator in host.Services.GetServices<IAsyncStartupValidator>())
+        {
+            await validator.ValidateAsync(TestContext.Current.CancellationToken);
+        }
+
         Assert.Empty(warnings.Lines);
         Assert.Equal(
             isSilo && json.Contains(nameof(ClusterOptions.ClusterId), StringComparison.Ordinal),

@@ -11,7 +11,7 @@ internal sealed class NatsSide : Side, INatsSerialize<Order>, INatsDeserialize<O
 {
     private const string Question = "question", TypedQuestion = "question.record";
 
-    private static readonly JsonTypeInfo<Order> Contract = (JsonTypeInfo<Order>)JsonSerializerOptions.Default.GetTypeInfo(typeof(Order));
+    private static readonly JsonTypeInfo<Order> Contract = JsonSerializerOptions.Default.GetTypeInfo<Order>();
 
     private NatsConnection Connection { get; set; } = null!;
 

@@ -60,7 +60,7 @@ internal static class WebJobs
         });
         var cost = await Cost.OfAsync(() => work(clients, count => UntilAsync(() => Volatile.Read(ref arrived) >= count)));
         await ManyAsync(size, i => manager.OnDisconnectedAsync(connections[i]));
-        await UntilAsync(() => !site.Calling.GetRequiredService<IHubPresence<Chat>>().List().Any());
+        await UntilAsync(() => site.Calling.GetRequiredService<IHubPresence<Chat>>().List().Count == 0);
         return cost;
     }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net.Http.Json;
 using System.Security.Cryptography;
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;

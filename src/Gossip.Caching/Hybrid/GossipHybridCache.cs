@@ -8,8 +8,7 @@ namespace Gossip.Caching;
 /// A <see cref="HybridCache"/> whose writes and removals reach the local copies of all nodes. .NET's own implementation offers no way to drop a copy
 /// that is just being loaded, and its removals by tag depend on the nodes' clocks.
 /// </summary>
-/// <remarks>Gossip.Caching.Contexts has the subclass for version 11 of Microsoft.Extensions.</remarks>
-internal class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridValues values, HybridCacheOptions defaults, ILogger logger) : HybridCache
+internal sealed class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridValues values, HybridCacheOptions defaults, ILogger logger) : HybridCache
 {
     private const HybridCacheEntryFlags DisableWrites = DisableLocalCacheWrite | DisableDistributedCacheWrite;
 
@@ -25,6 +24,26 @@ internal class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridV
         HybridCacheEntryOptions? options = null,
         IEnumerable<string>? tags = null,
         CancellationToken cancellationToken = default) => GetOrLoadAsync(key, state, factory, revise: null, options, tags, cancellationToken);
+
+    /// <summary>The base class would keep no local copy of what it reads, and would store a computed value that has been removed meanwhile.</summary>
+    public override ValueTask<T> GetOrCreateAsync<TState, T>(
+        string key,
+        TState state,
+        Func<TState, HybridCacheEntryContext, CancellationToken, ValueTask<T>> factory,
+        HybridCacheEntryOptions? options = null,
+        IEnumerable<string>? tags = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(factory);
+        return GetOrLoadAsync(
+            key,
+            (State: state, Factory: factory, Context: new HybridCacheEntryContext(WithDefaults(options))),
+            static (call, token) => call.Factory(call.State, call.Context, token),
+            static call => ChangedOptions(call.Context),
+            options,
+            tags,
+            cancellationToken);
+    }
 
     public override async ValueTask SetAsync<T>(
         string key, T value, HybridCacheEntryOptions? options = null, IEnumerable<string>? tags = null, CancellationToken cancellationToken = default)
@@ -63,7 +82,7 @@ internal class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridV
         tag is null ? default : cache.WriteAsync(CacheItem.Removal(Tag(tag)), hasLocalCopies: true, cancellationToken);
 
     /// <summary>Gets a value, or computes it. After the factory has run, <paramref name="revise"/> can give the options that it has chosen.</summary>
-    protected ValueTask<T> GetOrLoadAsync<TState, T>(
+    private ValueTask<T> GetOrLoadAsync<TState, T>(
         string key,
         TState state,
         Func<TState, CancellationToken, ValueTask<T>> factory,
@@ -99,6 +118,20 @@ internal class GossipHybridCache(ClusterCache cache, LocalCopies copies, HybridV
     /// <summary>A factory chooses where its value is kept, and for how long. The reads are over by then.</summary>
     private static Entry Revise(Entry asked, Entry chosen) => new(
         chosen.Item with { Tags = asked.Item.Tags }, (asked.Flags & ~DisableWrites) | (chosen.Flags & DisableWrites), chosen.LocalLifetime);
+
+    private static HybridCacheEntryOptions? ChangedOptions(HybridCacheEntryContext context) => context.Revision == 0
+        ? null
+        : new() { Expiration = context.Expiration, LocalCacheExpiration = context.LocalCacheExpiration, Flags = context.Flags };
+
+    private HybridCacheEntryOptions? WithDefaults(HybridCacheEntryOptions? options) => options is null || defaults.DefaultEntryOptions is not { } usual
+        ? options ?? defaults.DefaultEntryOptions
+        : new()
+        {
+            Expiration = options.Expiration ?? usual.Expiration,
+            LocalCacheExpiration = options.LocalCacheExpiration ?? usual.LocalCacheExpiration,
+            LocalSize = options.LocalSize ?? usual.LocalSize,
+            Flags = options.Flags ?? usual.Flags,
+        };
 
     private HybridCacheEntryFlags FlagsOf(HybridCacheEntryOptions? options) => options?.Flags ?? defaults.DefaultEntryOptions?.Flags ?? None;
 

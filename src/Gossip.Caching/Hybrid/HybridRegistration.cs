@@ -44,17 +44,12 @@ internal static class HybridRegistration
 
     private static SafeLogger Logger(IServiceProvider provider) => new(provider.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Caching"));
 
-    private static GossipHybridCache Create(IServiceProvider provider, HybridCacheOptions options)
-    {
-        var cache = provider.GetRequiredService<ClusterCache>();
-        var copies = provider.GetRequiredService<LocalCopies>();
-        var values = new HybridValues(provider, provider.GetRequiredService<TimeProvider>(), Logger(provider));
-
-        // Orleans.Gossip.Caching.targets adds this assembly to a program that has version 11 of Microsoft.Extensions.
-        return Type.GetType("Gossip.Caching.ContextHybridCache, Gossip.Caching.Contexts") is { } withContexts
-            ? (GossipHybridCache)Activator.CreateInstance(withContexts, cache, copies, values, options, Logger(provider))!
-            : new GossipHybridCache(cache, copies, values, options, Logger(provider));
-    }
+    private static GossipHybridCache Create(IServiceProvider provider, HybridCacheOptions options) => new(
+        provider.GetRequiredService<ClusterCache>(),
+        provider.GetRequiredService<LocalCopies>(),
+        new HybridValues(provider, provider.GetRequiredService<TimeProvider>(), Logger(provider)),
+        options,
+        Logger(provider));
 
     /// <summary>A keyed cache that names its own distributed cache keeps it.</summary>
     private static HybridCache CreateKeyed(IServiceProvider provider, ServiceDescriptor service, object? key) =>

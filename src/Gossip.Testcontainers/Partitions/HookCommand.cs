@@ -55,7 +55,8 @@ internal sealed record HookCommand(string[] Words, string StartupHooks)
             }
         }
 
-        foreach (var program in await files.SearchAsync([Dotnet, .. words.Select(static word => word.Split('/')[^1])], cancellationToken).ConfigureAwait(false))
+        HashSet<string> names = [with(StringComparer.Ordinal), Dotnet, .. words.Select(static word => word.Split('/')[^1])];
+        foreach (var program in await files.SearchAsync(names, cancellationToken).ConfigureAwait(false))
         {
             yield return program;
         }

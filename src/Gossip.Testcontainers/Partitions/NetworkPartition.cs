@@ -26,7 +26,7 @@ public sealed class NetworkPartition : IAsyncDisposable
         {
           "runtimeOptions": {
             "rollForward": "Major",
-            "framework": { "name": "Microsoft.NETCore.App", "version": "10.0.0" },
+            "framework": { "name": "Microsoft.NETCore.App", "version": "11.0.0" },
             "configProperties": { "System.Globalization.Invariant": true }
           }
         }
@@ -108,7 +108,7 @@ public sealed class NetworkPartition : IAsyncDisposable
         }
 
         throw new SiloClusterException(logs.Length > 0
-            ? $"The helper of {silo.Name} failed. It needs the capability NET_ADMIN, and .NET 10 or later.\n{logs}"
+            ? $"The helper of {silo.Name} failed. It needs the capability NET_ADMIN, and .NET 11 or later.\n{logs}"
             : $"The image of {silo.Name} has neither `dotnet` nor a program that allows .NET startup hooks. Trimming, native AOT and "
                 + "StartupHookSupport=false turn them off. Test partitions with an image that has the .NET runtime, such as that of FromProject.");
     }

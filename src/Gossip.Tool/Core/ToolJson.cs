@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Gossip.Silos;
 
 namespace Gossip.Tool;
@@ -53,5 +52,5 @@ namespace Gossip.Tool;
 internal sealed partial class ToolJson : JsonSerializerContext
 {
     /// <summary>Writes one line. The default encoder escapes every character that a terminal could treat as a control code.</summary>
-    public static string Write<T>(T value) => JsonSerializer.Serialize(value, (JsonTypeInfo<T>)Default.Options.GetTypeInfo(typeof(T)));
+    public static string Write<T>(T value) => JsonSerializer.Serialize(value, Default.Options.GetTypeInfo<T>());
 }

@@ -52,7 +52,7 @@ internal sealed class Verb : Command
         {
             foreach (var line in known.Lines)
             {
-                await invocation.Terminal.Error.WriteLineAsync(UntrustedText.Clean(line, int.MaxValue));
+                await invocation.Terminal.Error.WriteLineAsync(UntrustedText.Clean(line, int.MaxValue), CancellationToken.None);
             }
 
             return known.ExitCode;

@@ -33,7 +33,7 @@ internal sealed class WaitNotice : IAsyncDisposable
         }
         catch (CoordinationUnavailableException e)
         {
-            await call.Terminal.Error.WriteLineAsync(UntrustedText.Clean($"Still waiting for '{name}'. {e.Message}", int.MaxValue));
+            await call.Terminal.Error.WriteLineAsync(UntrustedText.Clean($"Still waiting for '{name}'. {e.Message}", int.MaxValue), CancellationToken.None);
         }
     }
 }

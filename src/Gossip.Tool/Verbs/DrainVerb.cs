@@ -86,7 +86,7 @@ internal static class DrainVerb
         catch (OperationCanceledException) when (call.Token.IsCancellationRequested)
         {
             var notice = $"{silo.Name} was asked to cancel the drain. The cordon stays, and `gossip silos uncordon {silo.Address}` lifts it.";
-            await call.Terminal.Error.WriteLineAsync(UntrustedText.Clean(notice, int.MaxValue));
+            await call.Terminal.Error.WriteLineAsync(UntrustedText.Clean(notice, int.MaxValue), CancellationToken.None);
             throw;
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)

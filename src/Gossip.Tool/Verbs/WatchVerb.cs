@@ -58,7 +58,8 @@ internal static class WatchVerb
     /// </summary>
     private static IEnumerable<Difference> Differences(ClusterMember? before, ClusterMember? after)
     {
-        foreach (var tag in (after?.Tags ?? []).SymmetricExcept(before?.Tags ?? []).Order(StringComparer.Ordinal))
+        var tags = after?.Tags ?? [with(StringComparer.Ordinal)];
+        foreach (var tag in tags.SymmetricExcept(before?.Tags ?? Enumerable.Empty<string>()).Order(StringComparer.Ordinal))
         {
             var oldTag = before?.HasTag(tag) == true ? "tag" : null;
             var newTag = after?.HasTag(tag) == true ? "tag" : null;

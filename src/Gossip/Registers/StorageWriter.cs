@@ -87,12 +87,12 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
         if (storage.HasLongLog && !_areRepliesStopped)
         {
             Enqueue(new Write(null, null, () => { }, WriteKind.Compact));
-            await Task.WhenAny(_run, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
+            await _run.WaitAsync(CloseTimeout, _scheduler.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _closing.CancelAsync().ConfigureAwait(false);
         Closing = CloseAsync();
-        await Task.WhenAny(Closing, Task.Delay(CloseTimeout, _scheduler.Time)).ConfigureAwait(false);
+        await Closing.WaitAsync(CloseTimeout, _scheduler.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task CloseAsync()

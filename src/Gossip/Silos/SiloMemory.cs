@@ -6,10 +6,10 @@ namespace Gossip.Silos;
 /// <remarks>A silo that gossip has found since the latest copy of Orleans' membership may be missing from that copy. It stays until the next one.</remarks>
 internal sealed class SiloMemory
 {
-    private readonly HashSet<string> _awaitingCopy = [];
-    private Dictionary<string, ClusterMember> _byAddress = [];
+    private readonly HashSet<string> _awaitingCopy = [with(StringComparer.Ordinal)];
+    private Dictionary<string, ClusterMember> _byAddress = [with(StringComparer.Ordinal)];
     private IReadOnlyDictionary<string, MessageHostState>? _latestCopy;
-    private HashSet<string> _knownAtLatestCopy = [];
+    private HashSet<string> _knownAtLatestCopy = [with(StringComparer.Ordinal)];
 
     /// <summary>Records the silos of a view.</summary>
     /// <returns>The view's members with the silos that it has forgotten, and the active silos that no view has had. Both are ordered by id.</returns>
@@ -64,7 +64,7 @@ internal sealed class SiloMemory
         if (!ReferenceEquals(membership, _latestCopy))
         {
             _latestCopy = membership;
-            _knownAtLatestCopy = [.. before.Keys, .. _byAddress.Keys];
+            _knownAtLatestCopy = [with(StringComparer.Ordinal), .. before.Keys, .. _byAddress.Keys];
             _awaitingCopy.Clear();
         }
 

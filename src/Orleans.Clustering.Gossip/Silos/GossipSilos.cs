@@ -53,7 +53,7 @@ public sealed class GossipSilos
     public ImmutableSortedSet<string> TagsOf(SiloAddress silo)
     {
         ArgumentNullException.ThrowIfNull(silo);
-        return Find(silo)?.Tags ?? [];
+        return Find(silo)?.Tags ?? [with(StringComparer.Ordinal)];
     }
 
     /// <summary>Gets the silos that have a tag, except those that are dead or have left the cluster.</summary>

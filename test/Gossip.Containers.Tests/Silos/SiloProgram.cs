@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DotNet.Testcontainers.Containers;
 using Gossip.Containers.Tests.Images;
 using Gossip.Testcontainers;

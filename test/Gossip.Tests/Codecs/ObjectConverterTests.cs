@@ -228,7 +228,7 @@ public sealed class ObjectConverterTests
         return output.WrittenSpan.ToArray();
     }
 
-    private static JsonTypeInfo<T> Web<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+    private static JsonTypeInfo<T> Web<T>() => JsonSerializerOptions.Web.GetTypeInfo<T>();
 
     private static string Text<T>(T value) => JsonSerializer.Serialize(value);
 

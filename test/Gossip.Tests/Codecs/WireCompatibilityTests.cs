@@ -1,6 +1,5 @@
 using System.Numerics;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Gossip.Codecs;
 using Xunit;
 
@@ -53,5 +52,5 @@ public sealed class WireCompatibilityTests
     }
 
     private static T Read<T>(string name, IMessageCodec codec) =>
-        codec.Decode(FirstVersionBytes.Of(name, codec), (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T)));
+        codec.Decode(FirstVersionBytes.Of(name, codec), JsonSerializerOptions.Web.GetTypeInfo<T>());
 }

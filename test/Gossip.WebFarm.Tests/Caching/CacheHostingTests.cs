@@ -42,7 +42,7 @@ public sealed class CacheHostingTests
         Assert.Equal("1", await browser.GetStringAsync(second.Url("/page"), Token));
         await first.Get<IOutputCacheStore>().EvictByTagAsync("pages", Token);
         Assert.Equal("2", await browser.GetStringAsync(second.Url("/page"), Token));
-        Assert.IsType<GossipHybridCache>(first.Get<HybridCache>(), exactMatch: false);
+        Assert.IsType<GossipHybridCache>(first.Get<HybridCache>());
 
         var owner = first.Get<CacheNode>().Entries.Keys().Any(static key => key[0] == KeySpace.Distributed) ? first : second;
         await owner.StopAsync(Token);

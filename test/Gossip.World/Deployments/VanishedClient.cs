@@ -30,7 +30,7 @@ internal static class VanishedClient
 
         await pause;
         await world.PassAsync(2);
-        if (cluster.Wanted.Find(static member => !member.Node.Clients.Any()) is { } unaware)
+        if (cluster.Wanted.Find(static member => member.Node.Clients.Count == 0) is { } unaware)
         {
             throw new ViolationException("succeeded", $"{unaware} would give the client no notice");
         }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Http.Json;
 using Gossip.Tests;
 
 namespace Orleans.Clustering.Gossip.Tests;

@@ -114,7 +114,7 @@ public sealed class StoreOptionsTests
     }
 
     [Fact]
-    public void Unknown_key_of_a_grain_storage_is_logged()
+    public async Task Unknown_key_of_a_grain_storage_is_logged()
     {
         using var log = new Warnings();
         using var host = Host(
@@ -122,7 +122,7 @@ public sealed class StoreOptionsTests
             (Provider, "Gossip"),
             ("Orleans:GrainStorage:PubSubStore:ProviderType", "Gossip"),
             ("Orleans:GrainStorage:PubSubStore:Table", "states"));
-        host.Services.GetRequiredService<IStartupValidator>().Validate();
+        await host.Services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync(TestContext.Current.CancellationToken);
         Assert.Contains("Orleans:GrainStorage:PubSubStore:Table is not an option", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 
@@ -146,11 +146,12 @@ public sealed class StoreOptionsTests
     }
 
     [Fact]
-    public void Key_without_a_serializer_stops_the_start()
+    public async Task Key_without_a_serializer_stops_the_start()
     {
         using var host =
             Host((Provider, "Gossip"), ("Orleans:GrainStorage:carts:ProviderType", "Gossip"), ("Orleans:GrainStorage:carts:SerializerKey", "secret"));
-        var error = Assert.Throws<OptionsValidationException>(host.Services.GetRequiredService<IStartupValidator>().Validate);
+        var error = await Assert.ThrowsAsync<OptionsValidationException>(
+            () => host.Services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync(TestContext.Current.CancellationToken));
         Assert.Contains("Orleans:GrainStorage:carts:SerializerKey is 'secret'", error.Message, StringComparison.Ordinal);
     }
 

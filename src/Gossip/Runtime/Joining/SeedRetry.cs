@@ -36,8 +36,8 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
 
     private readonly ValueStopwatch _sinceCreation = ValueStopwatch.StartNew(time);
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, bool> _seeds = []; // value: whether the seed is a guessed default port
-    private readonly HashSet<string> _loggedAbsent = []; // seeds whose failure was logged
+    private readonly Dictionary<string, bool> _seeds = [with(StringComparer.Ordinal)]; // value: whether the seed is a guessed default port
+    private readonly HashSet<string> _loggedAbsent = [with(StringComparer.Ordinal)]; // seeds whose failure was logged
     private IReadOnlyList<string> _provided = []; // the latest seeds of the providers
     private volatile NodeEndpoint[] _endpoints = [];
 

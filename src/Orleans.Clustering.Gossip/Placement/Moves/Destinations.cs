@@ -93,7 +93,7 @@ internal sealed class Destinations(
     private PlacementTarget TargetOf(LocalGrain grain)
     {
         var (type, version) = manifests.NewestInterfaceOf(grain);
-        return new PlacementTarget(grain.Id, [], type, version);
+        return new PlacementTarget(grain.Id, [with(StringComparer.Ordinal)], type, version);
     }
 
     private sealed class ListedSilos(ISiloStatusOracle status, SiloAddress[] candidates) : IPlacementContext
