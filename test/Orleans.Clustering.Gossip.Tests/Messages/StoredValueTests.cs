@@ -101,6 +101,15 @@ public sealed class StoredValueTests
         Assert.Equal(ValueText.Of(order), ValueText.Of((isSilo ? _silo : _worker).Pass(order)));
     }
 
+    [Theory]
+    [MemberData(nameof(BothKinds))]
+    public void Type_that_omits_its_defaults_keeps_them(bool isSilo)
+    {
+        var sparse = new Sparse { Count = 0, Note = null };
+
+        Assert.Equal(sparse, (isSilo ? _silo : _worker).Pass(sparse));
+    }
+
     [Fact]
     public void Set_behind_a_collection_stays_a_set() => Assert.IsType<HashSet<int>>(_silo.Pass(new Carrying<ICollection<int>>(new HashSet<int> { 7 })).Value);
 
@@ -203,6 +212,17 @@ public sealed class StoredValueTests
         public bool IsOpen { get; set; } = true;
 
         [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public string? Note { get; set; } = "none";
+    }
+
+    internal record Counted
+    {
+        public int Count { get; set; } = 5;
+    }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal sealed record Sparse : Counted
+    {
         public string? Note { get; set; } = "none";
     }
 

@@ -49,6 +49,9 @@ internal static class Scalars
         Of<TimeOnly>(static (ref writer, value) => writer.WriteInteger(value.Ticks), ReadTime),
         Of<Guid>(WriteGuid, ReadGuid),
         Of<decimal>(static (ref writer, value) => writer.WriteString(value.ToString(CultureInfo.InvariantCulture)), ReadDecimal),
+        CreateDecimalConverter<Decimal32>(),
+        CreateDecimalConverter<Decimal64>(),
+        CreateDecimalConverter<Decimal128>(),
         Of<Uri>(static (ref writer, value) => writer.WriteString(value.OriginalString), ReadUri),
         CreateTextConverter(Version.Parse),
         CreateTextConverter(IPAddress.Parse),
@@ -59,6 +62,21 @@ internal static class Scalars
         CreateTextConverter(static text => BigInteger.Parse(text, CultureInfo.InvariantCulture)),
         CreateTextConverter(NodeId.ParseOrNone),
     ];
+
+    /// <summary>Writes text, because a floating-point number would be rounded. Release 0.12 has stored these types as numbers.</summary>
+    private static ScalarConverter<T> CreateDecimalConverter<T>()
+        where T : struct, INumberBase<T>
+    {
+        var asText = CreateTextConverter(Parse);
+        return Of<T>(asText.Write, (ref reader) => reader.NextType switch
+        {
+            MessagePackType.Integer => Parse(reader.ReadInteger<Int128>().ToString(CultureInfo.InvariantCulture)),
+            MessagePackType.Float => Parse(reader.ReadDouble().ToString(CultureInfo.InvariantCulture)),
+            _ => asText.Read(ref reader),
+        });
+
+        static T Parse(string text) => T.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Creates the converter of a type that is written as text.</summary>
     private static ScalarConverter<T> CreateTextConverter<T>(Func<string, T> parse)
