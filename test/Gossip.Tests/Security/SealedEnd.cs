@@ -11,12 +11,12 @@ internal sealed class SealedEnd : ISealedTransportOwner, IAsyncDisposable
 {
     private readonly NodeInstance _self;
 
-    public SealedEnd(NodeInstance self, string[] keys, bool streamOnly = false)
+    public SealedEnd(NodeInstance self, string[] keys, bool streamOnly = false, TimeProvider? time = null)
     {
         _self = self;
         Keys = new GossipKeys(KeyRing.Parse(keys));
         Sockets = SocketTransport.Bind(new TransportOptions { BindEndpoint = LoopbackNode.AnyPort, StreamOnly = streamOnly });
-        Transport = new SealedTransport(Sockets, Keys, new SealScope("orders", "eu"), new SealCapacity(16, 16), this, TimeProvider.System);
+        Transport = new SealedTransport(Sockets, Keys, new SealScope("orders", "eu"), new SealCapacity(16, 16), this, time ?? TimeProvider.System);
         Transport.Start(Sink);
     }
 

@@ -129,7 +129,7 @@ public sealed class SealedTransportTests
     [Fact]
     public async Task Plaintext_refusals_to_unknown_senders_are_rate_limited()
     {
-        await using var b = new SealedEnd(GoldenPackets.B, [SealBench.Key]);
+        await using var b = new SealedEnd(GoldenPackets.B, [SealBench.Key], time: new StoppedClock());
         var refusals = 0;
         const int Strangers = 60;
         for (var i = 0; i < Strangers; i++)
@@ -273,5 +273,13 @@ public sealed class SealedTransportTests
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(end.Endpoint.ToIPEndPoint(), Cancellation);
         return socket;
+    }
+
+    /// <summary>On a busy machine, the strangers would be slower than the limit.</summary>
+    private sealed class StoppedClock : TimeProvider
+    {
+        private readonly long _timestamp = System.GetTimestamp();
+
+        public override long GetTimestamp() => _timestamp;
     }
 }

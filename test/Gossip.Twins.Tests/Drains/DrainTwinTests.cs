@@ -15,7 +15,8 @@ public sealed class DrainTwinTests(ITestOutputHelper output)
     private const int ChanceLosses = LedgerKey.PerKind / 4;
 
     private static readonly Release Plain = new Release(ChosenIn.Code).Choose(Call.RedisClustering).Choose(Call.RedisStorage);
-    private static readonly Release Draining = Plain.Add(Call.AddGossip).Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true");
+    private static readonly Release Draining = Plain.Add(Call.AddGossip).Add(Call.GossipPlacement).Set("Placement:DrainOnStop", "true")
+        .Set("Placement:DrainOnStopTimeout", "00:00:15"); // on a busy machine, no grain moves within the default of 3 s
 
     [Fact]
     public async Task Rollout_with_a_drain_stores_what_the_control_stores()
