@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gossip;
 using Gossip.Tests.Transport;
 using Orleans.Configuration;
+using Orleans.Runtime.Placement;
 using Shop;
 using Xunit;
 
@@ -64,6 +65,23 @@ public sealed class CallFilterTests
             Interlocked.Increment(ref handled);
             return default;
         }
+    }
+
+    [Fact]
+    public async Task Placement_hint_of_the_sender_does_not_choose_whose_filter_decides()
+    {
+        await using var cluster = new DatabaseCluster(Database.Redis);
+        var open = await cluster.AddSiloAsync(static silo => silo.AddGossip());
+        var guarded = await cluster.AddSiloAsync(
+            static silo => silo.AddGossip().AddIncomingGrainCallFilter(static call => FilterAsync(call, call.Grain is IMessageGateGrain)));
+        guarded.Get<GossipNode>().Messages.HandleRequest<bool, bool>(static (flag, _, _) => new(flag));
+        await Awaiting.UntilAsync(() => open.Get<GossipSilos>().NodeOf(guarded.Address()) is not null);
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, open.Address());
+
+        var refusal = await Assert.ThrowsAsync<RemoteHandlerException>(
+            () => open.Get<GossipNode>().Messages.RequestAsync<bool, bool>(Target.Silo(guarded.Address()), true, null, Token));
+
+        Assert.Equal("No user.", refusal.RemoteMessage);
     }
 
     [Fact]
