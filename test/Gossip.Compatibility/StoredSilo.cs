@@ -26,11 +26,11 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
 
     public GossipNode Node => host.Services.GetRequiredService<GossipNode>();
 
+    public IGrainStorage States => host.Services.GetRequiredKeyedService<IGrainStorage>(Storage);
+
     private IDistributedCache Cache => host.Services.GetRequiredService<IDistributedCache>();
 
     private IReminderTable Reminders => host.Services.GetRequiredService<IReminderTable>();
-
-    private IGrainStorage States => host.Services.GetRequiredKeyedService<IGrainStorage>(Storage);
 
     public static async Task<StoredSilo> StartAsync(string directory, Action<IServiceCollection>? configure = null)
     {

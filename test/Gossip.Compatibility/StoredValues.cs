@@ -3,11 +3,17 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Compatibility;
 
-/// <summary>What versions 0.4 to 0.6 added to a silo's store: values in Orleans' format or in two forms, and the cookie keys of a named application.</summary>
+/// <summary>What later versions added to a silo's store: further forms of values, long grain keys, and the cookie keys of a named application.</summary>
 internal static class StoredValues
 {
     /// <summary>From version 0.6 on, the store keeps a text of this length once for both forms.</summary>
     public static string LongText { get; } = string.Join(' ', Enumerable.Range(0, 300));
+
+    /// <summary>From version 0.13 on, the store has a hash in place of such a key.</summary>
+    public static GrainId LongKey { get; } = GrainId.Create("shop", LongText);
+
+    /// <summary>From version 0.13 on, a stored time keeps its kind.</summary>
+    public static DateTime Unzoned { get; } = new(2020, 2, 3, 4, 5, 6, DateTimeKind.Unspecified);
 
     public static Task<StoredSilo> StartAsync(string directory) => StoredSilo.StartAsync(directory, static services => services
         .Configure<GossipOptions>(static options => options.ApplicationName = "shop")
@@ -28,6 +34,8 @@ internal static class StoredValues
             await silo.Node.Store.SetAsync("both", new Shelf(new(StringComparer.OrdinalIgnoreCase) { ["tea"] = 3 }));
             await silo.Node.Store.SetAsync("long", new Item(LongText));
             await silo.Node.Store.SetAsync("long-objects", new Audit(new() { ["count"] = 7, ["text"] = LongText }));
+            await silo.Node.Store.SetAsync<Shape>("named", new Circle(2, Unzoned));
+            await silo.States.WriteStateAsync("cart", LongKey, new GrainState<List<string>>(["book"]));
             cookie = Cookies(silo).Protect("signed in");
         }
 
@@ -43,6 +51,12 @@ internal static class StoredValues
         [Id(0)]
         internal decimal Price { get; init; }
     }
+
+    [GenerateSerializer, Alias("stored.shape")]
+    internal abstract record Shape;
+
+    [GenerateSerializer, Alias("stored.circle")]
+    internal sealed record Circle(int Radius, DateTime Drawn) : Shape;
 
     /// <summary>Only Orleans' form keeps the comparer.</summary>
     [GenerateSerializer, Alias("stored.shelf")]

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The samples of the last release compile with this version, after the upgrade steps.</summary>
+/// <summary>The samples of the last release compile with this version.</summary>
 [Long]
 [Full]
 public class ReleasedSamplesTests
@@ -40,13 +40,7 @@ public class ReleasedSamplesTests
         Assert.True(errors.Count == 0, string.Join(Environment.NewLine, errors));
     }
 
-    private static CompilationUnitSyntax Parse(string text) => Compiler.Parse(Upgrade(WithoutAlias(text)));
-
-    /// <summary>Follows the steps of the changelog.</summary>
-    private static string Upgrade(string text) => text.Replace(
-        """UseGossipReminders(options => options.AcceptLoss = builder.Configuration.GetValue<bool>("Reminders:AcceptLoss"))""",
-        "UseGossipReminders()",
-        StringComparison.Ordinal);
+    private static CompilationUnitSyntax Parse(string text) => Compiler.Parse(WithoutAlias(text));
 
     /// <summary>A file may not repeat a global alias.</summary>
     private static string WithoutAlias(string text) => text.Replace($"\n{Alias}", "\n", StringComparison.Ordinal);

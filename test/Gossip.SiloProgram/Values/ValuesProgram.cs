@@ -47,7 +47,7 @@ internal static class ValuesProgram
         .ConfigureEndpoints(IPAddress.Loopback, settings.Ports[0], settings.Ports[1])
         .UseGossipClustering(options =>
         {
-#if !OLDER
+#if !IGNORES_CONVERTERS
             options.MessageTypes.DeclareConverterHarmless<Sku>();
             options.MessageTypes.DeclareConverterHarmless<CustomerId>();
 #endif
@@ -87,7 +87,7 @@ internal static class ValuesProgram
 
         var drawn = new ValueDraw(seed).Draw();
         var type = $"{ValueText.NameOf(drawn.Value.GetType())} as {drawn.Read.Name}";
-        var reading = new ValueReading(shelf.GetPrimaryKeyString(), seed, type, drawn.Read != drawn.Written, ValueText.Of(drawn.Value), returned);
+        var reading = new ValueReading(shelf.GetPrimaryKeyString(), seed, type, ValueText.Of(drawn.Value), returned);
         Console.WriteLine(JsonSerializer.Serialize(reading));
     }
 }

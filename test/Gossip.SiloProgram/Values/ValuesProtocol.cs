@@ -18,4 +18,4 @@ internal enum ValueVerb
 internal sealed record ValueOrder(ValueVerb Verb, string Shelf);
 
 /// <summary>What a grain has returned to its client, beside what the seed has drawn. A failure is the name of its exception.</summary>
-internal sealed record ValueReading(string Shelf, int Seed, string Type, bool IsReadAsBase, string Drawn, string Returned);
+internal sealed record ValueReading(string Shelf, int Seed, string Type, string Drawn, string Returned);

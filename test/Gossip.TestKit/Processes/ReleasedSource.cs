@@ -9,12 +9,12 @@ namespace Gossip.Tests.Compatibility;
 
 /// <summary>
 /// Builds a program of the folder test in the source of a released commit, which comes out of this repository's own history. A commit never changes, so
-/// its build stays on the machine for later runs, and for <c>.ci/behaviour</c>.
+/// its build stays on the machine for later runs.
 /// </summary>
 internal static class ReleasedSource
 {
-    /// <summary>The commit of the last release, 0.12. Only its programs and nodes must work with this version.</summary>
-    public const string Last = "b52b802c";
+    /// <summary>The commit of the last release, 0.13. Only its programs and nodes must work with this version.</summary>
+    public const string Last = "6ca825e8";
 
     private static readonly TimeSpan LockPause = TimeSpan.FromMilliseconds(200);
 
@@ -36,12 +36,13 @@ internal static class ReleasedSource
         {
             await ExtractAsync(commit, source);
             Copy(files, program);
-            string[] properties = ["-p:RunAnalyzers=false", "-p:RollForward=Major", "-p:IsInRelease=true", $"-p:IsInOlderVersion={commit != Last}"];
+            string[] properties = ["-p:RunAnalyzers=false", "-p:RollForward=Major", $"-p:Commit={commit}", $"-p:IsInOlderVersion={commit != Last}"];
             await DemandAsync("dotnet", ["build", program, "-maxcpucount:1", "-v:q", "-tl:off", .. properties]);
             await File.WriteAllTextAsync(mark, "");
         }
 
-        return Path.Combine(program, "bin", "Debug", "net10.0", project + ".dll");
+        var framework = Directory.GetDirectories(Path.Combine(program, "bin", "Debug")).Single();
+        return Path.Combine(framework, project + ".dll");
     }
 
     /// <summary>Lists the sources of a project, by their paths within it.</summary>

@@ -17,6 +17,7 @@ public sealed class DrawnValueTests : IDisposable
     private const string Of05 = "by 0.5";
     private const string Of06 = "by 0.6";
     private const string Of06Again = "by 0.6, and again today";
+    private const string Of012 = "by 0.12";
     private const string OfRelease = "by the last release";
     private const string OfToday = "today";
     private const int Seeds = 300;
@@ -35,13 +36,15 @@ public sealed class DrawnValueTests : IDisposable
     {
         var silo05 = await ReleasedSource.BuildAsync("b48185ed", "Gossip.SiloProgram");
         var silo06 = await ReleasedSource.BuildAsync("5d15f8a9", "Gossip.SiloProgram");
+        var silo012 = await ReleasedSource.BuildAsync("b52b802c", "Gossip.SiloProgram");
         var release = await ReleasedSource.BuildAsync(ReleasedSource.Last, "Gossip.SiloProgram");
         var today = BuiltProgram.OfSilos;
         ValueOrder[] fill = isHalfFull ? [new(FillHalf, "filler")] : [];
-        var readAll = Array.ConvertAll([Of05, Of06, Of06Again, OfRelease, OfToday], static shelf => new ValueOrder(Read, shelf));
+        var readAll = Array.ConvertAll([Of05, Of06, Of06Again, Of012, OfRelease, OfToday], static shelf => new ValueOrder(Read, shelf));
 
         await RunAsync(silo05, [new(Write, Of05)]);
         var by06 = await RunAsync(silo06, [.. fill, new(Write, Of06), new(Write, Of06Again), new(Read, Of06)]);
+        await RunAsync(silo012, [.. fill, new(Write, Of012)]);
         await RunAsync(release, [.. fill, new(Write, OfRelease)]);
         var byToday = await RunAsync(today, [.. fill, new(Write, OfToday), new(WriteAgain, Of06Again), .. readAll]);
         var byRelease = await RunAsync(release, readAll);
@@ -50,30 +53,23 @@ public sealed class DrawnValueTests : IDisposable
         List<string> faults = [];
         foreach (var (reader, readings) in new[] { ("the last release", byRelease), ("today", byToday) })
         {
-            foreach (var shelf in new[] { Of05, OfRelease })
+            foreach (var shelf in new[] { Of05, Of012 })
             {
                 faults.AddRange(Compare(reader, readings[shelf], drawn));
+            }
+
+            foreach (var shelf in new[] { OfRelease, OfToday })
+            {
+                faults.AddRange(Compare(reader, AsStored(readings[shelf]), drawn.Select(ValueText.AsStored)));
             }
 
             // What 0.6 has left out of a value is lost, so the control is its own reading.
             faults.AddRange(Compare(reader, readings[Of06], Returned(by06[Of06]), mayMendFailure: true));
         }
 
-        faults.AddRange(Compare("today", AsStored(byToday[OfToday]), drawn.Select(ValueText.AsStored)));
         faults.AddRange(Compare("today", AsStored(byToday[Of06Again]), Returned(AsStored(by06[Of06])), mayMendFailure: true));
-        faults.AddRange(CompareRollback(byRelease[OfToday]));
 
         Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED chooses the seeds.\n{string.Join('\n', faults.Take(30))}");
-    }
-
-    /// <summary>The last release must read today's values as their own types. It reads each time as one in UTC, which is the zone of the programs.</summary>
-    private static IEnumerable<string> CompareRollback(IEnumerable<ValueReading> readings)
-    {
-        var comparable = AsStored(readings).Select(static each => each with { Returned = each.IsReadAsBase ? "" : WithoutKinds(each.Returned) });
-        var drawn = readings.Select(static each => each.IsReadAsBase ? "" : WithoutKinds(ValueText.AsStored(each.Drawn)));
-        return Compare("the last release", comparable, drawn);
-
-        static string WithoutKinds(string text) => text.Replace("Z)", ")", StringComparison.Ordinal).Replace("+00:00)", ")", StringComparison.Ordinal);
     }
 
     private static IEnumerable<ValueReading> AsStored(IEnumerable<ValueReading> readings) =>

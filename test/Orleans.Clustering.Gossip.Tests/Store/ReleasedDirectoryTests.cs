@@ -79,6 +79,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("ea7afca1")]
     [InlineData("0fecc956")]
     [InlineData("b52b802c")]
+    [InlineData("6ca825e8")]
     public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole(string commit)
     {
         var cookie = Assert.Single(Unpack(commit)).Split(' ')[1];
@@ -133,9 +134,26 @@ public sealed class ReleasedDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Backup_of_0_12_restores_all_that_its_store_had()
+    public async Task Value_that_names_its_class_and_a_long_grain_key_open()
     {
-        var lines = ReadLines("backup-b52b802c.txt");
+        Unpack("6ca825e8");
+        var cart = new GrainState<List<string>>([]);
+
+        await using var silo = await StartAsync(_directory);
+
+        var circle = Assert.IsType<Circle>(await silo.Node.Store.GetAsync<Shape>("named", Token));
+        Assert.Equal((2, Unzoned, DateTimeKind.Unspecified), (circle.Radius, circle.Drawn, circle.Drawn.Kind));
+        Assert.Equal(3, (await silo.Node.Store.GetAsync<Shelf>("both", Token))!.Counts["TEA"]);
+        await silo.States.ReadStateAsync("cart", LongKey, cart, Token);
+        Assert.Equal(["book"], cart.State);
+    }
+
+    [Theory]
+    [InlineData("b52b802c")]
+    [InlineData("6ca825e8")]
+    public async Task Backup_restores_all_that_its_store_had(string commit)
+    {
+        var lines = ReadLines($"backup-{commit}.txt");
         using var backup = new MemoryStream(Convert.FromBase64String(lines[^1].Split(' ')[1]));
         await using var silo = await StoredSilo.StartAsync(_directory);
 

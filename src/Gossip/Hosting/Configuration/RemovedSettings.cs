@@ -25,7 +25,7 @@ internal static class RemovedSettings
         {
             if (section.MarkKnown(removed.Key) is [_, ..] value && !string.Equals(value, removed.Harmless, StringComparison.OrdinalIgnoreCase))
             {
-                section.Failures.Add($"{section.Path(removed.Key)} was removed in version 0.13. {removed.Step}. See \"Upgrading from 0.12\" in the changelog.");
+                section.Failures.Add($"{section.Path(removed.Key)} was removed in version 0.13. {removed.Step}.");
             }
         }
     }
