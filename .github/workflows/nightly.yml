@@ -27,7 +27,6 @@ jobs:
           - history
           - native platforms
           - twins
-          - oldest
           - detection
           - procedures
     runs-on: ubuntu-latest

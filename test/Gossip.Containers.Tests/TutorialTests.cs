@@ -54,11 +54,6 @@ public sealed class TutorialTests(NodeImage image) : IDisposable
         var shop = Path.Combine(_folder, "Shop");
         await DotnetAsync("new", "worker", "-o", "Shop", "--no-restore");
         await DotnetAsync("add", "Shop", "reference", Path.Combine(RepositoryFile.Folder, "src", "Orleans.Clustering.Gossip"));
-        foreach (var line in Page.Split('\n').Where(static line => line.StartsWith("dotnet add ../Shop package ", StringComparison.Ordinal)))
-        {
-            await DotnetAsync(["add", "Shop", .. line.Split(' ')[3..], "--no-restore"]);
-        }
-
         File.Delete(Path.Combine(shop, "Worker.cs"));
         await File.WriteAllTextAsync(Path.Combine(shop, "appsettings.json"), LastBlock("json"));
         await File.WriteAllTextAsync(Path.Combine(shop, "Dockerfile"), LastBlock("dockerfile"));

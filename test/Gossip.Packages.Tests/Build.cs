@@ -15,9 +15,6 @@ internal static class Build
     public static string PackageCache { get; } = Read(nameof(PackageCache));
 
     /// <summary>The version of Microsoft.Orleans.* that the provider is built with, and asks for.</summary>
-    public static string OldestOrleansVersion { get; } = Read(nameof(OldestOrleansVersion));
-
-    /// <summary>The newest version of Microsoft.Orleans.*, which tests and samples use.</summary>
     public static string OrleansVersion { get; } = Read(nameof(OrleansVersion));
 
     private static string Read(string name) =>

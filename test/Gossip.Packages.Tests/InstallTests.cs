@@ -46,31 +46,19 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Matches(@"NU1101.*Orleans\.Gossip\b", output);
     }
 
-    /// <summary>Each run finds the data of the one before.</summary>
+    /// <summary>The second run finds the data of the first.</summary>
     [Fact]
-    public async Task Package_in_a_new_worker_runs_a_silo_on_the_oldest_and_the_newest_Orleans()
+    public async Task Package_alone_in_a_new_worker_runs_a_silo()
     {
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "worker", "Silo");
         await project.AddPackageAsync("Orleans.Gossip.Clustering", workshop.Version);
-        Assert.Contains(
-            $"Orleans {Build.OldestOrleansVersion} says: hello, client; visits: 1, reminders: 1",
-            await project.RunAsync(FreePorts.Find(3)),
-            StringComparison.Ordinal);
 
-        await project.AddPackageAsync("Microsoft.Orleans.Sdk", "10.3.1"); // a mix that works
-        Assert.Contains("says: hello, client; visits: 2, reminders: 2", await project.RunAsync(FreePorts.Find(3)), StringComparison.Ordinal);
+        var first = await project.RunAsync(FreePorts.Find(3));
+        var second = await project.RunAsync(FreePorts.Find(3));
 
-        await project.AddPackageAsync("Microsoft.Orleans.Sdk", Build.OrleansVersion); // as a library of contracts brings it
-        var mixed = await Assert.ThrowsAsync<Xunit.Sdk.TrueException>(project.BuildAsync);
-        Assert.Contains(
-            $"""<PackageReference Include="Microsoft.Orleans.Runtime" Version="{Build.OrleansVersion}" />""", mixed.Message, StringComparison.Ordinal);
-
-        await project.AddPackageAsync("Microsoft.Orleans.Runtime", Build.OrleansVersion);
-        Assert.Contains(
-            $"Orleans {Build.OrleansVersion} says: hello, client; visits: 3, reminders: 3",
-            await project.RunAsync(FreePorts.Find(3)),
-            StringComparison.Ordinal);
+        Assert.Contains($"Orleans {Build.OrleansVersion} says: hello, client; visits: 1, reminders: 1", first, StringComparison.Ordinal);
+        Assert.Contains("says: hello, client; visits: 2, reminders: 2", second, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -37,8 +37,7 @@ internal sealed class TwinRun(string name, TwinScene scene)
             return null;
         }
 
-        var stage = scene.HasOldestOrleans ? "oldest" : "twins";
-        var repeat = $"To repeat it: {TwinTests.ScenesVariable}={scene} .ci/run {stage}";
+        var repeat = $"To repeat it: {TwinTests.ScenesVariable}={scene} .ci/run twins";
         Print($"FAILED. {repeat}");
         return string.Join("\n  ", [$"{name} failed. Its logs are in {_folder}", .. _failures, repeat]);
     }

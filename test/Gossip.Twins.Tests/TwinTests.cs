@@ -1,9 +1,6 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
-using System.Xml.Linq;
 using Gossip.Tests;
-using Gossip.Tests.Wire;
 using Xunit;
 
 namespace Gossip.Twins.Tests;
@@ -26,15 +23,6 @@ public sealed class TwinTests
         "Beside,2,Plain,Burst,SlowHandler-2,CrashContainer",
     ];
 
-    /// <summary>
-    /// The pause ends before a third probe could fail. After that, a race in Orleans 10.2 decides whether a silo is declared dead, in either twin.
-    /// </summary>
-    private static readonly string[] OldestOrleansScenes =
-    [
-        "Beside,3,Plain,Pause-10,Crash-0-1,Lose-0-2",
-        "Alone,3,Plain,Pause-10,Crash-0-1,Lose-0-2",
-    ];
-
     /// <summary>Scenes that take too long for each change. In this one, Orleans rejects calls of clients, which must not poll the database.</summary>
     private static readonly string[] KeptScenes = ["Beside,2,Plain,Lose-0-0,DatabaseDown-23-0"];
 
@@ -49,18 +37,6 @@ public sealed class TwinTests
     public Task Chosen_scenes_harm_ours_no_more_than_the_control() =>
         PlayAsync(ChooseRuns(), ReadNumber("GOSSIP_TWINS_AT_ONCE", ScenesPerProcessor * Environment.ProcessorCount));
 
-    /// <summary>Plays a pause, a crash and a lost machine, or the scenes that the environment names.</summary>
-    [Fact(Explicit = true)]
-    public async Task Oldest_Orleans_suffers_no_more_than_its_control()
-    {
-        var oldest = XDocument.Parse(RepositoryFile.Read("Directory.Packages.props")).Descendants("OldestOrleansVersion").Single().Value;
-        var runtime = Path.Combine(Path.GetDirectoryName(BuiltProgram.OfOldestSilos)!, "Orleans.Runtime.dll");
-        Assert.StartsWith(oldest, FileVersionInfo.GetVersionInfo(runtime).ProductVersion, StringComparison.Ordinal);
-
-        var runs = RunsOf(NamedScenes ?? OldestOrleansScenes, hasOldestOrleans: true);
-        await PlayAsync(runs, ScenesPerProcessor * Environment.ProcessorCount);
-    }
-
     private static IEnumerable<TwinRun> ChooseRuns()
     {
         if (NamedScenes is { } scenes)
@@ -74,8 +50,8 @@ public sealed class TwinTests
         return RunsOf(KeptScenes).Concat(Enumerable.Range(first, count).Select(static seed => new TwinRun($"seed-{seed}", RandomScene.Draw(seed))));
     }
 
-    private static List<TwinRun> RunsOf(string[] scenes, bool hasOldestOrleans = false) =>
-        [.. scenes.Select((text, index) => new TwinRun($"scene-{index + 1}", TwinScene.Parse(text) with { HasOldestOrleans = hasOldestOrleans }))];
+    private static List<TwinRun> RunsOf(string[] scenes) =>
+        [.. scenes.Select((text, index) => new TwinRun($"scene-{index + 1}", TwinScene.Parse(text)))];
 
     private static int ReadNumber(string variable, int fallback) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : fallback;

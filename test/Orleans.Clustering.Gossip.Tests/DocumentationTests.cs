@@ -67,19 +67,6 @@ public partial class DocumentationTests
             $"dotnet add ../MyApp package {project.Descendants("PackageId").Single().Value}", RepositoryFile.Read("README.md"), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("README.md")]
-    [InlineData("docs/orleans/tutorial.md")]
-    [InlineData("docs/orleans/clustering.md")]
-    [InlineData("src/Orleans.Clustering.Gossip/README.md")]
-    public void First_steps_add_the_Orleans_that_is_tested(string page)
-    {
-        var tested = XDocument.Parse(RepositoryFile.Read("Directory.Packages.props")).Descendants("OrleansVersion").First().Value;
-
-        Assert.Contains($"package Microsoft.Orleans.Server --version {tested}", RepositoryFile.Read(page), StringComparison.Ordinal);
-        Assert.Contains($"package Microsoft.Orleans.Reminders --version {tested}", RepositoryFile.Read(page), StringComparison.Ordinal);
-    }
-
     [Fact]
     [Slow]
     public void Readme_example_compiles_with_the_other_way_in()

@@ -37,7 +37,7 @@ internal sealed class PublishedPorts(SiloCluster cluster) : IGossipDialer, IGate
     {
         var original = services.LastOrDefault(static service => service.IsKeyedService && service.ServiceType == typeof(IConnectionFactory));
         var create = original?.KeyedImplementationFactory ?? throw new SiloClusterException(
-            "This version of Orleans has no connection factory that the client could redirect. Use Orleans 10.2 to 10.4 in the test project.");
+            "This version of Orleans has no connection factory that the client could redirect. Use Orleans 10.4 in the test project.");
         services.AddKeyedSingleton<IConnectionFactory>(original.ServiceKey, (provider, key) => new Redirect(this, (IConnectionFactory)create(provider, key)));
     }
 

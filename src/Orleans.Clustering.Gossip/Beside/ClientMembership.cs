@@ -58,7 +58,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, ILogge
             }
 
             var management = services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0);
-            var silos = await management.GetHosts(onlyActive: false).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var silos = await management.GetHosts(onlyActive: false, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
             Take(silos, Answer.FromTable);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)

@@ -137,7 +137,7 @@ public sealed partial class GossipReminderCopy
             return await own.ReadAllAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        var wholeRing = await table.ReadRows(0, 0).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var wholeRing = await table.ReadRows(0, 0, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
         return wholeRing.Reminders;
     }
 
@@ -147,19 +147,20 @@ public sealed partial class GossipReminderCopy
     private async Task ApplyAsync(CancellationToken cancellationToken)
     {
         var options = new ParallelOptions { MaxDegreeOfParallelism = WritesAtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(_changes.Added.Concat(_changes.Replaced), options, (reminder, _) => new(WriteAsync(reminder))).ConfigureAwait(false);
-        await Parallel.ForEachAsync(_changes.Removed, options, (old, _) => new(_target.RemoveRow(old.GrainId, old.ReminderName, old.ETag!)))
+        var written = _changes.Added.Concat(_changes.Replaced).Select(WithoutEtag);
+        await Parallel.ForEachAsync(written, options, (reminder, token) => new(_target.UpsertRow(reminder, token))).ConfigureAwait(false);
+        await Parallel.ForEachAsync(_changes.Removed, options, (old, token) => new(_target.RemoveRow(old.GrainId, old.ReminderName, old.ETag!, token)))
             .ConfigureAwait(false);
     }
 
-    /// <summary>Leaves out the source's etag, which some providers would take for a condition.</summary>
-    private Task<string> WriteAsync(ReminderEntry reminder) => _target.UpsertRow(new ReminderEntry
+    /// <summary>Some providers would take the source's etag for a condition.</summary>
+    private static ReminderEntry WithoutEtag(ReminderEntry reminder) => new()
     {
         GrainId = reminder.GrainId,
         ReminderName = reminder.ReminderName,
         StartAt = reminder.StartAt,
         Period = reminder.Period,
-    });
+    };
 
     [LoggerMessage(EventId = 73, Level = LogLevel.Information, Message = "Copying reminders. {Plan}")]
     private static partial void LogBegins(ILogger logger, GossipReminderCopy plan);

@@ -25,12 +25,10 @@ internal static class Hosts
         builder.UseOrleans(silo =>
         {
             silo.ConfigureEndpoints(address, EndpointOptions.DEFAULT_SILO_PORT, EndpointOptions.DEFAULT_GATEWAY_PORT);
-#if !OLDEST_ORLEANS
             if (builder.Configuration.GetValue<bool>(Protocol.IgnoresConnections))
             {
                 silo.Configure<ClusterMembershipOptions>(static options => options.EnableConnectionLivenessCheck = false);
             }
-#endif
 
             switch (WayOf(builder.Configuration))
             {

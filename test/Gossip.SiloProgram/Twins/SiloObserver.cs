@@ -35,11 +35,7 @@ internal sealed class SiloObserver(
         {
             try
             {
-#if OLDEST_ORLEANS
-                var rows = await table.ReadAll();
-#else
                 var rows = await table.ReadAllAsync(CancellationToken.None);
-#endif
                 _table = new TableCopy(round, [.. VotesIn(rows)]);
             }
             catch (Exception e)

@@ -8,8 +8,6 @@ internal static class BuiltProgram
 {
     public static string OfSilos => Find("test", "Gossip.SiloProgram");
 
-    public static string OfOldestSilos => Find("test", "Gossip.OldestSiloProgram");
-
     /// <summary>Gets the assembly of a project in a folder of the repository.</summary>
     public static string Find(string folder, string project)
     {

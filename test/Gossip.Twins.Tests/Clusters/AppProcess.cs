@@ -34,12 +34,12 @@ internal sealed class AppProcess
     /// <summary>Gets the time from which a fault explains the end of this process, or null while it is healthy.</summary>
     public TimeSpan? RetiredAt { get; private set; }
 
-    public static string[] CommandOf(string program, Role role) => ["dotnet", program, Protocol.Application, role.ToString()];
+    public static string[] CommandOf(Role role) => ["dotnet", BuiltProgram.OfSilos, Protocol.Application, role.ToString()];
 
-    public static async Task<AppProcess> StartAsync(string program, Role role, Machine machine, IEnumerable<string> settings)
+    public static async Task<AppProcess> StartAsync(Role role, Machine machine, IEnumerable<string> settings)
     {
         var app = new AppProcess(role, machine);
-        app.Process = await machine.StartAsync(role.ToString(), [.. CommandOf(program, role), .. settings], app.Read);
+        app.Process = await machine.StartAsync(role.ToString(), [.. CommandOf(role), .. settings], app.Read);
         return app;
     }
 

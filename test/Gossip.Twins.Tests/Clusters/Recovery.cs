@@ -16,11 +16,6 @@ internal static class Recovery
     /// <summary>Outlasts the longest wait of Orleans: a client can shun a gateway for two periods of a minute.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
 
-    /// <summary>
-    /// Orleans 10.2 votes against a lost machine only when the answer to an indirect probe beats that probe's timeout, which can take minutes.
-    /// </summary>
-    private static readonly TimeSpan OldestOrleansPatience = TimeSpan.FromMinutes(20);
-
     /// <summary>Outlasts two timeouts of a message.</summary>
     private static readonly TimeSpan MessagePatience = TimeSpan.FromSeconds(60);
 
@@ -33,7 +28,7 @@ internal static class Recovery
     public static async Task<TimeSpan> WaitForDeathAsync(TwinCluster cluster)
     {
         var start = Protocol.Now;
-        await WaitAsync(() => ViewTroubles(cluster).FirstOrDefault(), cluster.HasOldestOrleans ? OldestOrleansPatience : Patience);
+        await WaitAsync(() => ViewTroubles(cluster).FirstOrDefault());
         return Protocol.Now - start;
     }
 

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Gossip.Tests;
 
 namespace Gossip.Twins.Tests;
 
@@ -35,8 +34,6 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
     public IReadOnlyList<AppProcess> Silos => [.. Processes.Where(static process => process.Role == Role.Silo)];
 
     public AppProcess Clients => Processes.Last(static process => process.Role == Role.Clients);
-
-    public bool HasOldestOrleans => scene.HasOldestOrleans;
 
     public bool HasMessages => way != Way.Redis;
 
@@ -87,8 +84,7 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
     public async Task<AppProcess> StartAsync(Role role, Machine machine, string? key = null, IEnumerable<Machine>? seeds = null)
     {
         _seeds = seeds is null ? _seeds : string.Join(',', seeds.Select(static seed => seed.Address));
-        var program = scene.HasOldestOrleans ? BuiltProgram.OfOldestSilos : BuiltProgram.OfSilos;
-        var process = await AppProcess.StartAsync(program, role, machine, SettingsOf(role, machine, key ?? _key));
+        var process = await AppProcess.StartAsync(role, machine, SettingsOf(role, machine, key ?? _key));
         _history.Add(process);
         await process.SendAsync(Command.BeginRound, Round);
         return process;

@@ -5,14 +5,14 @@ namespace Gossip.Twins.Tests;
 
 /// <summary>
 /// Measures what each <see cref="DetectionSetup"/> gains and costs, on equal clusters of three silos and five clients. It prints the figures of
-/// docs/reference/performance.md. <c>GOSSIP_SURVEY</c> chooses the rows, such as <c>Alone,3s Beside,defaults,oldest</c>.
+/// docs/reference/performance.md. <c>GOSSIP_SURVEY</c> chooses the rows, such as <c>Alone,3s Beside,defaults</c>.
 /// </summary>
 [Long]
 public sealed class DetectionSurvey
 {
     private const string AllRows = """
-        Alone,defaults Beside,defaults Alone,defaults,oldest Beside,defaults,oldest Alone,switch Beside,switch
-        Alone,1s Alone,3s Beside,3s Alone,3s,oldest Beside,3s,oldest Alone,5s
+        Alone,defaults Beside,defaults Alone,switch Beside,switch
+        Alone,1s Alone,3s Beside,3s Alone,5s
         """;
 
     /// <summary>Outlasts Orleans' minute. A silo that survives this long is reported with that time.</summary>
@@ -34,11 +34,7 @@ public sealed class DetectionSurvey
     private static async Task MeasureAsync(int index, string row)
     {
         var parts = row.Split(',');
-        var scene = new TwinScene(Enum.Parse<Way>(parts[0]), Silos: 3, NetworkKind.Plain, [])
-        {
-            Detection = DetectionSetup.Parse(parts[1]),
-            HasOldestOrleans = parts is [_, _, "oldest"],
-        };
+        var scene = new TwinScene(Enum.Parse<Way>(parts[0]), Silos: 3, NetworkKind.Plain, []) { Detection = DetectionSetup.Parse(parts[1]) };
         await using var site = new DetectionSite($"{index + 1}-{row}", scene);
         await site.StartAsync();
         site.Print($"survives a pause of {await FindLongestAsync(site, FaultKind.Pause)} s");
@@ -49,16 +45,9 @@ public sealed class DetectionSurvey
         await site.GiveGrainsToAsync(victim);
         await Task.Delay(CallTimeout, Token);
         var before = CountFailedCalls(site);
-        try
-        {
-            var healing = await site.LoseAsync(victim);
-            await Task.Delay(CallTimeout, Token);
-            site.Print($"a lost machine: {healing}, {CountFailedCalls(site) - before} calls of clients failed");
-        }
-        catch (TroubleException e) when (scene is { HasOldestOrleans: true, Detection.Settings: [] })
-        {
-            site.Print($"a lost machine: not healed in three minutes, which Orleans 10.2 can need: {e.Message}");
-        }
+        var healing = await site.LoseAsync(victim);
+        await Task.Delay(CallTimeout, Token);
+        site.Print($"a lost machine: {healing}, {CountFailedCalls(site) - before} calls of clients failed");
     }
 
     private static int CountFailedCalls(DetectionSite site) => site.Cluster.Clients.Status!.Traffic.Sum(static traffic => traffic.FailedCalls);

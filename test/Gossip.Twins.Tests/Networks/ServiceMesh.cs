@@ -30,7 +30,7 @@ internal sealed class ServiceMesh
 
     private static async Task<TestProcess> PrepareAsync(Machine machine)
     {
-        var sidecar = await machine.StartAsync(nameof(Role.Sidecar), AppProcess.CommandOf(BuiltProgram.OfSilos, Role.Sidecar));
+        var sidecar = await machine.StartAsync(nameof(Role.Sidecar), AppProcess.CommandOf(Role.Sidecar));
         await sidecar.WhenAsync(Protocol.SidecarWaits);
         return sidecar;
     }

@@ -13,9 +13,6 @@ internal enum NetworkKind
 /// <summary>A cluster, and the faults that it suffers one after the other. Its text is <c>CLUSTERING,SILOS,NETWORK,FAULT...</c>.</summary>
 internal sealed record TwinScene(Way Way, int Silos, NetworkKind Network, IReadOnlyList<Fault> Faults)
 {
-    /// <summary>Whether the silos have the oldest Orleans that the package allows. The scene's text does not say that.</summary>
-    public bool HasOldestOrleans { get; init; }
-
     /// <summary>How the silos find a lost machine. The scene's text does not say that either.</summary>
     public DetectionSetup Detection { get; init; } = DetectionSetup.Defaults;
 

@@ -6,9 +6,7 @@ namespace Orleans.Clustering.Gossip.Tests;
 [Real]
 public sealed class GossipMembershipTableTests
 {
-    /// <summary>
-    /// The provider is compiled against the oldest Orleans. A default implementation of the newest one would not pass the cancellation token on.
-    /// </summary>
+    /// <summary>Orleans' default implementation of a member would not pass the cancellation token on.</summary>
     [Theory]
     [InlineData(typeof(GossipMembershipTable), typeof(IMembershipTable))]
     [InlineData(typeof(GossipGatewayListProvider), typeof(IGatewayListProvider))]

@@ -18,7 +18,7 @@ internal sealed class VoteWriter(SiloNode silo, IMembershipTable table, IOptions
     public async Task<bool> TryCastAsync(
         IClusterMembershipService membership, SiloAddress suspect, Func<DeathReport> decide, CancellationToken cancellationToken)
     {
-        var rows = await table.ReadAll().WaitAsync(cancellationToken).ConfigureAwait(false);
+        var rows = await table.ReadAllAsync(cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
         var ownRow = FindLiving(rows, silo.Silo!);
         var suspectRow = FindLiving(rows, suspect);
         if (ownRow is null || suspectRow is null)
@@ -50,7 +50,7 @@ internal sealed class VoteWriter(SiloNode silo, IMembershipTable table, IOptions
 
         // The write fails if any row has changed since the read, also that of this silo.
         entry.SuspectTimes = [.. votes, Tuple.Create(silo.Silo!, now)];
-        return await table.UpdateRow(entry, etag, rows.Version.Next()).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await table.UpdateRowAsync(entry, etag, rows.Version.Next(), cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private static Tuple<MembershipEntry, string>? FindLiving(MembershipTableData rows, SiloAddress address) =>

@@ -40,7 +40,8 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
         {
             foreach (var table in services.GetServices<IMembershipTable>().Where(IsInDatabase))
             {
-                living.AddRange(await FindLivingAsync(table, self).WaitAsync(ReadTimeout, TimeProvider.System, cancellationToken).ConfigureAwait(false));
+                var reading = FindLivingAsync(table, self, cancellationToken);
+                living.AddRange(await reading.WaitAsync(ReadTimeout, TimeProvider.System, cancellationToken).ConfigureAwait(false));
             }
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
@@ -88,11 +89,12 @@ internal sealed partial class SplitGuard(IServiceProvider services, IOptions<Clu
     /// <summary>The table of Orleans' development clustering is in a silo, and only running silos can read it.</summary>
     private static bool IsInDatabase(IMembershipTable table) => table is not GossipMembershipTable && table.GetType().Assembly != typeof(Silo).Assembly;
 
-    private async Task<IEnumerable<string>> FindLivingAsync(IMembershipTable table, SiloAddress self)
+    private async Task<IEnumerable<string>> FindLivingAsync(IMembershipTable table, SiloAddress self, CancellationToken cancellationToken)
     {
         // As at each start with that provider. Redis fails to read a table that has expired, or was never created.
-        await table.InitializeMembershipTable(tryInitTableVersion: true).ConfigureAwait(false);
-        return (await table.ReadAll().ConfigureAwait(false)).Members.Select(static row => row.Item1)
+        await table.InitializeMembershipTableAsync(tryInitTableVersion: true, cancellationToken).ConfigureAwait(false);
+        var rows = await table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        return rows.Members.Select(static row => row.Item1)
             .Where(silo => IsLiving(silo, self))
             .Select(silo => $"{silo.SiloAddress.Endpoint} in {table.GetType().Name}");
     }
