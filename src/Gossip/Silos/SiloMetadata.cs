@@ -19,6 +19,12 @@ internal static class SiloMetadata
     public const string Draining = "draining";
     public const string Drained = "drained";
 
+    /// <summary>Exists if the silo guards Orleans' ports. It has one of the next two texts.</summary>
+    public const string ConnectionsKey = "orleans.connections";
+
+    public const string Authenticated = "authenticated";
+    public const string Encrypted = "encrypted";
+
     /// <summary>Gets the address of a member's silo, or null if it has none.</summary>
     public static string? AddressOf(ClusterMember member) => TextOf(member, AddressKey);
 
@@ -31,6 +37,9 @@ internal static class SiloMetadata
     public static bool IsCordoned(ClusterMember member) => member.Metadata.ContainsKey(CordonKey);
 
     public static string? CordonOf(ClusterMember member) => TextOf(member, CordonKey);
+
+    /// <summary>Gets how a silo guards Orleans' ports, or null if they are open.</summary>
+    public static string? ConnectionsOf(ClusterMember member) => TextOf(member, ConnectionsKey);
 
     private static string? TextOf(ClusterMember member, string key) => member.Metadata.TryGet(key, out string? text) ? text : null;
 }

@@ -55,6 +55,7 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
         reader.Duration(nameof(target.InitializationTimeout), value => target.InitializationTimeout = value);
         reader.Value<DeathVotes>(nameof(target.DeathVotes), DeathVotesConverter.TryParse, value => target.DeathVotes = value, DeathVotesConverter.Choices);
         reader.Duration(nameof(target.StopWithoutMajorityAfter), value => target.StopWithoutMajorityAfter = value);
+        reader.Choice<GrainConnections>(nameof(target.GrainConnections), value => target.GrainConnections = value);
     }
 
     /// <summary>

@@ -5,7 +5,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class ReplacedClusteringCheck(ProviderChoice choice, IServiceProvider services) : IConfigurationValidator
 {
     /// <summary>Orleans' test clusters bring their own table, and their user has no call to remove.</summary>
-    private const string TestingHost = "Orleans.TestingHost";
+    public const string TestingHost = "Orleans.TestingHost";
 
     public void ValidateConfiguration()
     {

@@ -9,11 +9,11 @@ internal static partial class SetupLog
     /// <summary>The category is that of version 0.7, because filters and alerts may name it.</summary>
     public const string Category = "Orleans.Clustering.Gossip.SharedAddress";
 
-    public static void Write(ILogger logger, SiloSetup setup)
+    public static void Write(ILogger logger, SiloSetup setup, GrainConnections connections)
     {
         if (setup is { MovedFrom: { } usual, Source: AddressSource.Interfaces })
         {
-            LogMoved(logger, setup.Silo, usual);
+            LogMoved(logger, connections == GrainConnections.Open ? LogLevel.Warning : LogLevel.Information, setup.Silo, usual, connections);
         }
         else if (setup.MovedFrom is { } replaced)
         {
@@ -32,10 +32,10 @@ internal static partial class SetupLog
             + "To use that address for both, set Gossip:AdvertiseNetwork to {Network}.")]
     private static partial void LogDetour(ILogger logger, IPAddress silo, IPAddress? node, IPAddress address, IPNetwork network);
 
-    [LoggerMessage(EventId = 98, Level = LogLevel.Warning,
-        Message = "This silo uses the address {Silo} instead of Orleans' default, {Usual}. Orleans' ports have no authentication, so block untrusted "
-            + "networks with a firewall. To choose the address yourself, set Gossip:AdvertiseNetwork or Orleans:Endpoints:AdvertisedIPAddress.")]
-    private static partial void LogMoved(ILogger logger, IPAddress silo, IPAddress usual);
+    [LoggerMessage(EventId = 98,
+        Message = "This silo uses the address {Silo} instead of Orleans' default, {Usual}. Orleans' ports are {Connections} there, so check which networks "
+            + "reach them. To choose the address yourself, set Gossip:AdvertiseNetwork or Orleans:Endpoints:AdvertisedIPAddress.")]
+    private static partial void LogMoved(ILogger logger, LogLevel level, IPAddress silo, IPAddress usual, GrainConnections connections);
 
     [LoggerMessage(EventId = 99, Level = LogLevel.Information,
         Message = "This silo uses the address {Silo} from its gossip options, instead of Orleans' default, {Usual}. "

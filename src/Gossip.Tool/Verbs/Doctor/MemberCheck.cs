@@ -30,6 +30,7 @@ internal static class MemberCheck
             .Concat(answers.Select(CompareClocks))
             .Concat(answers.Select(static answer => FindSlowDisk(Subject(answer.Member), answer.Activity)).OfType<Finding>())
             .Concat(DirectoryCheck.Run([.. answers.Select(static answer => (answer.Member, answer.Activity))]))
+            .Concat(GrainConnectionCheck.Run(present, hasKey: node.Keys.Primary is not null))
             .Concat(CompareProfiles(answers, options.Profile))
             .Concat(datagramFindings.OfType<Finding>());
     }

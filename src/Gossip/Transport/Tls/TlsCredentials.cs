@@ -76,7 +76,7 @@ internal sealed record TlsCredentials(SslStreamCertificateContext? CertificateCo
     /// every certificate from PEM has.
     /// </summary>
     [SupportedOSPlatform("windows")]
-    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
+    public static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
     {
         using var key = (AsymmetricAlgorithm?)certificate.GetECDsaPrivateKey() ?? certificate.GetRSAPrivateKey();
         return key is ECDsaCng { Key.IsEphemeral: true } or RSACng { Key.IsEphemeral: true }

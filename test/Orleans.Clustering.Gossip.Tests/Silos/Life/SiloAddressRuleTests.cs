@@ -116,7 +116,7 @@ public sealed class SiloAddressRuleTests
         var choice = new SiloAddressRule(Nothing, Machine).Choose(node);
         var log = new global::Gossip.Tests.Security.LogLines();
 
-        SetupLog.Write(log.CreateLogger(SetupLog.Category), SiloSetup.Resolve(Ours, choice, new(choice.Address, []), node, Machine));
+        SetupLog.Write(log.CreateLogger(SetupLog.Category), SiloSetup.Resolve(Ours, choice, new(choice.Address, []), node, Machine), GrainConnections.Open);
 
         Assert.Equal(1, log.Count($"uses the address {Public} instead of Orleans' default, {Bridge}"));
     }
