@@ -31,6 +31,10 @@ switch (args)
         return await MessageRows.MeasureAsync(count, ended.Token);
     case ["sizes", var rounds] when IsCount(rounds, out var count):
         return await MessageRows.MeasureSizesAsync(count, ended.Token);
+    case ["filters", var rounds] when IsCount(rounds, out var count):
+        return await MessageRows.MeasureFilteredAsync(count, ended.Token);
+    case ["connections", var rounds] when IsCount(rounds, out var count):
+        return await ConnectionRows.MeasureAsync(count, ended.Token);
     case ["calls"]:
         return await GrainCalls.MeasureAsync(DefaultCallRuns, ended.Token);
     case ["calls", var runs] when IsCount(runs, out var count):
@@ -66,6 +70,9 @@ switch (args)
                              In the rows with votes, only ours have DeathVotes, and with -tuned the peer has Orleans' switch
             messages ROUNDS  a message to five silos beside a grain service without and with TLS, in several shapes; needs root
             sizes ROUNDS     large messages to three silos beside the same peers; needs root
+            filters ROUNDS   a message to five silos with a call filter, beside a grain service with that filter; needs root
+            connections ROUNDS
+                             grain service calls at each level of GrainConnections; needs root
             network          writes under latency, loss and a low bandwidth, beside etcd and grain calls; needs root and etcd
             clients RUNS     the start and the stop of a silo with 10 and 100 clients, and their idle traffic, beside Redis clustering
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service

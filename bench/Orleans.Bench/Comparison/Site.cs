@@ -28,6 +28,12 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
     /// <inheritdoc cref="SiloSettings.Certificate"/>
     public byte[]? Certificate { get; set; }
 
+    /// <inheritdoc cref="SiloSettings.HasFilter"/>
+    public bool HasFilter { get; set; }
+
+    /// <inheritdoc cref="SiloSettings.GrainConnections"/>
+    public Clustering.Gossip.GrainConnections? GrainConnections { get; set; }
+
     public static async Task<Site> CreateAsync() =>
         new(await SeverableNetwork.TryCreateAsync() ?? throw new InvalidOperationException("Network namespaces are needed: Linux, root and the package iproute2."));
 
@@ -47,6 +53,8 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
             DeathVotesAfter = DeathVotesAfter,
             AddsGossip = AddsGossip,
             Certificate = Certificate,
+            HasFilter = HasFilter,
+            GrainConnections = GrainConnections,
             Redis = usesRedis ? network.Left.Address : null,
         })));
         foreach (var silo in Silos)

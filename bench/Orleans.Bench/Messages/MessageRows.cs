@@ -44,6 +44,24 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
         return 0;
     }
 
+    public static async Task<int> MeasureFilteredAsync(int rounds, CancellationToken cancellationToken)
+    {
+        PrintHead("A message to five silos with a call filter");
+        await using var site = await Site.CreateAsync();
+        site.HasFilter = true;
+        await new MessageRows(site, rounds, cancellationToken).CompareAsync([Shape.Many, Shape.Few, Shape.Single], Shape.Silos);
+        return 0;
+    }
+
+    public async Task StartAsync(Shape[] shapes, int silos)
+    {
+        await site.StartAsync(silos, usesRedis: false, remote: -1, cancellationToken);
+        await Compiler.WarmUpAsync($"a message to {silos} silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes, WarmUpTime));
+    }
+
+    /// <summary>Plays one round, and returns its calls a second.</summary>
+    public async Task<double> MeasureRateAsync(Side side, Shape shape) => (await PlayAsync(side, shape, RoundTime)).Rate;
+
     private static async Task CompareBesideTlsAsync(Shape[] shapes, int silos, int rounds, CancellationToken cancellationToken)
     {
         Console.WriteLine();
@@ -77,8 +95,7 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
 
     private async Task CompareAsync(Shape[] shapes, int silos)
     {
-        await site.StartAsync(silos, usesRedis: false, remote: -1, cancellationToken);
-        await Compiler.WarmUpAsync($"a message to {silos} silos", () => SumAsync(Verb.Compiled), () => PlayEachAsync(shapes, WarmUpTime));
+        await StartAsync(shapes, silos);
         List<Sample> samples = [];
         for (var round = 0; round < rounds; round++)
         {

@@ -53,6 +53,8 @@ internal sealed record Shape(string Name, int AtATime, Work Work = Work.Record, 
 
     public static Shape Many { get; } = new("64 at a time", 64);
 
+    public static Shape Few { get; } = new("8 at a time", 8);
+
     public static Shape Single { get; } = new("one at a time", 1);
 
     public static Shape[] Plain { get; } =
@@ -60,7 +62,7 @@ internal sealed record Shape(string Name, int AtATime, Work Work = Work.Record, 
         Many,
         new("the handler awaits a grain call", 64, Work.GrainCall),
         new("all five silos send, 13 at a time each", 13, SendingSilos: Silos),
-        new("8 at a time", 8),
+        Few,
         new("a list of 30 records", 64, Work.List),
         Single,
         new("8 senders that block for 1 ms", 8, Work.SleepAndRecord),

@@ -60,6 +60,12 @@ internal sealed record SiloSettings(
 
     /// <summary>The certificate and key for Orleans' TLS, or null.</summary>
     public byte[]? Certificate { get; init; }
+
+    /// <summary>Whether the silo has an incoming grain call filter, which reads the user and admits each call.</summary>
+    public bool HasFilter { get; init; }
+
+    /// <summary>How the silo guards Orleans' ports, or null for the default.</summary>
+    public Clustering.Gossip.GrainConnections? GrainConnections { get; init; }
 }
 
 /// <summary>A command to a silo.</summary>

@@ -60,6 +60,11 @@ internal static class SiloHost
                 silo.Configure<GossipClusteringOptions>(options => options.DeathVotes = DeathVotes.AfterSilence(silence));
             }
 
+            if (settings.GrainConnections is { } level)
+            {
+                silo.Configure<GossipClusteringOptions>(options => options.GrainConnections = level);
+            }
+
             ConfigureGrains(silo, settings);
             if (settings.Certificate is { } certificate)
             {
@@ -90,6 +95,11 @@ internal static class SiloHost
                 options.DrainOnStop = true;
                 options.ShouldMigrate = settings.Migrates ? static _ => true : null;
             });
+        }
+
+        if (settings.HasFilter)
+        {
+            silo.AddIncomingGrainCallFilter(static call => RequestContext.Get("user") is "banned" ? throw new UnauthorizedAccessException() : call.Invoke());
         }
 
         if (settings.Storage is { } storage)

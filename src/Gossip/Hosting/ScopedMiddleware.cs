@@ -9,14 +9,13 @@ internal sealed record ScopedMiddleware(Type Service)
     {
         if (Service.IsAssignableTo(typeof(IMessageMiddleware)))
         {
-            messages.Use((context, next, token) =>
-                MessageTypeNumber.IsApplication(context.Type) ? RunAsync(scopes, context, next, token) : next(context, token));
+            messages.Use((context, next, token) => context.IsForApplication ? RunAsync(scopes, context, next, token) : next(context, token));
         }
 
         if (Service.IsAssignableTo(typeof(IOutboundMiddleware)))
         {
             messages.UseOutbound((message, next, token) =>
-                MessageTypeNumber.IsApplication(message.Type) ? RunAsync(scopes, message, next, token) : next(message, token));
+                MessageTypeNumber.IsForApplication(message.Type, message.Topic) ? RunAsync(scopes, message, next, token) : next(message, token));
         }
     }
 

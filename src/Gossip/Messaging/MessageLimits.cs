@@ -56,8 +56,8 @@ internal static class MessageLimits
         return copy;
     }
 
-    /// <summary>Checks the headers of a reply or a stream, which have no room for a context.</summary>
-    public static void CheckHeaders(IReadOnlyDictionary<string, string>? headers) => CheckHeaders(headers?.Count ?? 0, HeaderBytes(headers));
+    /// <summary>Checks the headers of a reply, which have no room for a context.</summary>
+    private static void CheckHeaders(IReadOnlyDictionary<string, string>? headers) => CheckHeaders(headers?.Count ?? 0, HeaderBytes(headers));
 
     private static void CheckHeadersAndContext(IReadOnlyDictionary<string, string> headers)
     {

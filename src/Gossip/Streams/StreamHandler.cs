@@ -7,7 +7,7 @@ internal sealed class StreamHandler(Func<GossipStream, CancellationToken, Task> 
     private readonly Dictionary<StreamSlot, TaskCompletionSource> _calls = [];
     private bool _isClosed;
 
-    public Task HandleAsync(GossipStream stream, CancellationToken token) => handle(stream, token);
+    public Func<GossipStream, CancellationToken, Task> Function => handle;
 
     /// <summary>Counts a call before its stream is accepted, so that a disposal cannot miss it. Returns false if the handler is closed.</summary>
     public bool TryBegin(StreamSlot call)

@@ -60,8 +60,7 @@ internal sealed class StreamService : INodeService
 
     public async Task<GossipStream> OpenAsync(NodeId to, int type, StreamOptions options, CancellationToken cancellationToken)
     {
-        MessageLimits.Check(MessagePayload.Empty, headers: null, options.Timeout);
-        MessageLimits.CheckHeaders(options.Headers);
+        MessageLimits.Check(MessagePayload.Empty, options.Headers, options.Timeout);
         if (!options.Compression.IsKnown())
         {
             throw new ArgumentOutOfRangeException(nameof(options), options.Compression, "The compression is unknown. Use a value of StreamCompression.");

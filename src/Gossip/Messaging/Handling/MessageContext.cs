@@ -95,6 +95,9 @@ public sealed class MessageContext
     /// <summary>The node that authorization rules check. For a forwarded message, it is the original sender.</summary>
     internal NodeInstance Origin => Forwarded?.Node ?? Sender;
 
+    /// <inheritdoc cref="MessageTypeNumber.IsForApplication"/>
+    internal bool IsForApplication => MessageTypeNumber.IsForApplication(Type, Topic);
+
     /// <summary>Whether this node only passes the message on to a client, so that its guards do not apply.</summary>
     internal bool IsPassingThrough { get; private set; }
 

@@ -4,7 +4,7 @@ namespace Gossip;
 
 /// <summary>
 /// A framework in which the application's handlers run, such as an Orleans silo. A node from dependency injection uses the one that is registered there.
-/// Applications use middleware instead. Streams and the messages of libraries (numbers below 127) do not pass the host.
+/// Applications use middleware instead. The messages and streams of libraries (numbers below 127) do not pass the host.
 /// </summary>
 internal interface IMessageHost
 {
@@ -21,13 +21,17 @@ internal interface IMessageHost
     /// <summary>The timeout of the messages, requests and publications whose options set none. Null for the library's 5 s. Read once.</summary>
     TimeSpan? DefaultTimeout => null;
 
-    /// <summary>Whether each message must pass <see cref="AdmitAsync"/>, also for an inline handler or an inbox.</summary>
+    /// <summary>Whether each handler must run through <see cref="RunFilteredAsync"/>, also an inline handler, an inbox and that of a stream.</summary>
     bool HasFilters => false;
 
-    /// <summary>Asks the host's filters whether a message may be handled, and throws if not.</summary>
-    /// <param name="message">The value, or the <see cref="MessageContext"/> for a handler without a type.</param>
-    /// <param name="topic">The topic of a publication or a request, or null.</param>
-    Task AdmitAsync(object? message, string? topic) => Task.CompletedTask;
+    /// <summary>Runs a handler inside the host's filters, as soon as they can run. Throws if they refuse the message.</summary>
+    /// <param name="handler">The handler.</param>
+    /// <param name="message">The value, or the context for a handler without a type.</param>
+    /// <param name="context">The message or stream.</param>
+    /// <param name="cancellationToken">The handler's token.</param>
+    /// <returns>The reply to a request, which a filter may have replaced.</returns>
+    ValueTask<object?> RunFilteredAsync(FilteredHandler handler, object? message, MessageContext context, CancellationToken cancellationToken) =>
+        handler.InvokeAsync(message, context, cancellationToken);
 
     /// <summary>Gets a header with the caller's ambient context, for a message that is being sent. Null if there is none.</summary>
     KeyValuePair<string, string>? CaptureContext();

@@ -11,8 +11,8 @@ public static class MiddlewareExtensions
 {
     /// <summary>
     /// Refuses messages, requests and publications of one type, or of a type derived from it, unless a rule allows them. The sender gets
-    /// <see cref="SendOutcome.Failed"/> or a <see cref="RemoteHandlerException"/> that reports an <see cref="UnauthorizedAccessException"/>. Streams are not
-    /// checked, because their type numbers are independent of message types. Nor is what this node only forwards to its clients.
+    /// <see cref="SendOutcome.Failed"/> or a <see cref="RemoteHandlerException"/> that reports an <see cref="UnauthorizedAccessException"/>. A stream with
+    /// that number is aborted. What this node only forwards to its clients is not checked.
     /// </summary>
     /// <remarks>
     /// A rule cannot rely on encryption to prove the sender's identity. Encryption proves only that the sender has one of the cluster's keys, and a node with a

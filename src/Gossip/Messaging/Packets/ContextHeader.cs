@@ -13,6 +13,9 @@ internal static class ContextHeader
 
     private static readonly byte[] EncodedKey = Encoding.UTF8.GetBytes(Key);
 
+    public static Dictionary<string, string> AddTo(IReadOnlyDictionary<string, string>? headers, KeyValuePair<string, string> context) =>
+        new(headers ?? MessageLimits.EmptyHeaders, StringComparer.Ordinal) { [context.Key] = context.Value };
+
     public static bool IsKey(ReadOnlySpan<byte> key) => key.SequenceEqual(EncodedKey);
 
     /// <summary>Gets the bytes of the key and the value, or 0 if the headers have no context.</summary>

@@ -41,6 +41,9 @@ public static class MessageTypeNumber
     /// <summary>Whether a type is the application's. Only its messages pass the message host, and follow Orleans' membership.</summary>
     internal static bool IsApplication(int number) => number >= Unregistered;
 
+    /// <summary>Whether a message can reach a handler of the application. A subscription gets publications of any type, which the sender chooses.</summary>
+    internal static bool IsForApplication(int number, string? topic) => topic is not null || IsApplication(number);
+
     /// <summary>Whether a type belongs to this library or its packages, and not to the application or another library.</summary>
     internal static bool IsBuiltIn(int number) => number is < FirstLibrary or (>= FirstOfOwnPackages and < Unregistered);
 
