@@ -5,6 +5,8 @@ internal sealed class NetworkNamespace : IAsyncDisposable
 {
     public const string Program = "ip";
 
+    private static int _lastNumber;
+
     private NetworkNamespace(string name) => Name = name;
 
     public string Name { get; }
@@ -12,8 +14,8 @@ internal sealed class NetworkNamespace : IAsyncDisposable
     /// <summary>Creates a network, or returns null where the machine does not allow it.</summary>
     public static async Task<NetworkNamespace?> TryCreateAsync(string purpose)
     {
-        // The name contains the process id, so that two runs do not conflict.
-        var made = new NetworkNamespace($"gossip-bench-{Environment.ProcessId}-{purpose}");
+        // The name contains the process id, so that two runs do not conflict, and a number, because one run can have several networks.
+        var made = new NetworkNamespace($"gossip-bench-{Environment.ProcessId}-{Interlocked.Increment(ref _lastNumber)}-{purpose}");
         if (!OperatingSystem.IsLinux() || !await IpAsync("netns", "add", made.Name))
         {
             return null;

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using Gossip;
+using Gossip.Runtime;
 using Gossip.ServiceDiscovery;
 using Microsoft.Extensions.Http;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 
@@ -41,7 +41,7 @@ public static class GossipDiscoveryServiceCollectionExtensions
             provider.GetRequiredService<IGossipMessaging>(),
             provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value,
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
-            provider.GetRequiredService<ILogger<MemberUrls>>()));
+            provider.GetRequiredService<SafeLogger<MemberUrls>>()));
         services.AddHostedService(static provider => provider.GetRequiredService<MemberUrls>()).AddHostedService<UrlPublisher>();
         services.AddSingleton<EarlyRequests>();
         services.PostConfigureAll<HttpClientFactoryOptions>(static options => options.HttpMessageHandlerBuilderActions.Add(MemberHandler.Install));

@@ -21,11 +21,11 @@ internal sealed partial class MemberUrls : BackgroundService
     private string[] _offers = [];
     private bool _hasLogged;
 
-    public MemberUrls(IGossipMembers members, IGossipMessaging messages, ServiceDiscoveryOptions options, Meter meter, ILogger logger)
+    public MemberUrls(IGossipMembers members, IGossipMessaging messages, ServiceDiscoveryOptions options, Meter meter, SafeLogger logger)
     {
         _members = members;
         _options = options;
-        _logger = new SafeLogger(logger);
+        _logger = logger;
         messages.HandleRequest(MessageType, ConfirmWithdrawalAsync); // for as long as the node runs
         meter.CreateObservableUpDownCounter("gossip.discovery.members", () => (long)_offers.Length, "{member}", "The members that offer a URL.");
     }

@@ -17,12 +17,11 @@ internal sealed partial class UrlPublisher(
     HealthCheckService health,
     IOptions<GossipDiscoveryOptions> options,
     IOptions<GossipOptions> node,
-    ILogger<UrlPublisher> logger,
+    SafeLogger<UrlPublisher> logger,
     IServer? server = null) : IHostedLifecycleService, IDisposable
 {
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(2);
 
-    private readonly ILogger _logger = new SafeLogger(logger);
     private readonly CancellationTokenSource _stopping = new();
     private Task? _publishing;
 
@@ -47,7 +46,7 @@ internal sealed partial class UrlPublisher(
         }
         else if (listening.Count > 0 && !node.Value.Client)
         {
-            LogUnreachable(_logger, string.Join(", ", listening), self);
+            LogUnreachable(logger, string.Join(", ", listening), self);
         }
 
         return Task.CompletedTask;
@@ -118,7 +117,7 @@ internal sealed partial class UrlPublisher(
             }
             catch (GossipException e)
             {
-                LogNotPublished(_logger, e);
+                LogNotPublished(logger, e);
             }
         }
         while (await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false));
@@ -156,7 +155,7 @@ internal sealed partial class UrlPublisher(
             }
             catch (GossipException e) when (e is not (NoHandlerException or MemberUnreachableException or RequestRefusedException))
             {
-                LogUnconfirmed(_logger, member.Name, e);
+                LogUnconfirmed(logger, member.Name, e);
             }
             catch (GossipException)
             {

@@ -122,7 +122,7 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     }
 
     [Fact]
-    public async Task Messages_and_publications_arrive_unchanged()
+    public async Task Payloads_arrive_unchanged_unless_they_have_a_label()
     {
         var (handled, raw, labelled) = (new Pipe(), new Pipe(), new Pipe());
         ToolRun[] runs =
@@ -136,13 +136,13 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
 
         await PipeAsync(AllBytes, "send", "301", "-", "--tag", "bytes", "--timeout", "1m");
         await PipeAsync(AllBytes, "publish", "bytes", "-", "--timeout", "1m");
-        await cluster.First.Topics.PublishAsync("bytes", 128, MessagePayload.FromText("a\tb"), cancellationToken: Token);
+        await cluster.First.Topics.PublishAsync("bytes", 128, MessagePayload.FromText("a\e[2J\nb"), cancellationToken: Token);
 
         Assert.All(await Task.WhenAll(runs.Select(static run => run.EndAsync())), static result => Assert.Equal(ExitCode.Success, result.ExitCode));
         Assert.Equal(AllBytes, handled.Written);
-        Assert.Equal([.. AllBytes, .. "a\tb"u8], raw.Written);
+        Assert.Equal([.. AllBytes, .. "a\e[2J\nb"u8], raw.Written);
         Assert.EndsWith(
-            $"{cluster.First.View.Local.Name}  bytes  a\tb{Environment.NewLine}", Encoding.UTF8.GetString(labelled.Written), StringComparison.Ordinal);
+            $"{cluster.First.View.Local.Name}  bytes  a?[2J b{Environment.NewLine}", Encoding.UTF8.GetString(labelled.Written), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -44,7 +44,8 @@ public sealed class SettingsTests : IDisposable
         await File.WriteAllTextAsync(_file, """
             {
               "Gossip": {
-                "//": "a comment", "Seedz": [ "a" ], "MaxMembers": 1, "MaxMetadataBytes": "64KiB", "Listener": { "Url": "a" }, "Zone": "a", "DeathVotes": "None"
+                "//": "a comment", "Seedz": [ "a" ], "MaxMembers": "x", "MaxMetadataBytes": "64KiB",
+                "Listener": { "Url": "a" }, "Zone": "a", "DeathVotes": "None"
               },
               "Orleans": { "Clustering": { "ProviderType": "Gossip", "DeathVotes": "None", "DeathVote": true, "Table": { "Votess": true } } },
               "Gosip": { "Profile": "Wan" },
@@ -63,7 +64,7 @@ public sealed class SettingsTests : IDisposable
                 $"Orleans:Clustering:Table:Votess in {name} is not an option, and has no effect. Did you mean Orleans:Clustering:Table:Votes?",
                 $"Orleans:Clustering:DeathVote in {name} is not an option, and has no effect. Did you mean Orleans:Clustering:DeathVotes?",
                 $"The section Gosip in {name} has no effect. Did you mean Gossip?",
-                "MaxMembers is 1: choose 2 to 65536.",
+                "Gossip:MaxMembers is 'x': write a whole number, such as 1400, or remove the key.",
             ],
             result.Output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries).Select(static line => line["PROBLEM  options: ".Length..]));
     }

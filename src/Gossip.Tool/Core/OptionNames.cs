@@ -8,19 +8,13 @@ internal static class OptionNames
 {
     private const string Prefix = $"{GossipOptions.SectionName}:";
 
-    private static readonly string[] Sections =
-    [
-        "", $"{nameof(GossipOptions.Table)}:", $"{nameof(GossipOptions.Messaging)}:", $"{nameof(GossipOptions.Streaming)}:", $"{nameof(GossipOptions.Tls)}:",
-        $"{nameof(GossipOptions.Web)}:",
-    ];
-
     /// <summary>Gets the unknown keys of a section, and the warnings about its values.</summary>
     /// <param name="section">The section.</param>
     /// <param name="otherKeys">The valid keys that are not options of a node.</param>
     public static (IEnumerable<UnknownKey> Unknown, IEnumerable<string> Warnings) Check(IConfigurationSection section, IEnumerable<string> otherKeys)
     {
         var read = Read(section, otherKeys);
-        return (read.UnknownKeys.Select(key => FindMisplaced(key.Path) is { } path ? key with { Nearest = $"{section.Path}:{path}" } : key), read.Warnings);
+        return (read.UnknownKeys, read.Warnings);
     }
 
     /// <summary>Whether a path below the section <c>Gossip</c>, such as <c>Table:Zone</c>, is an option.</summary>
@@ -31,16 +25,6 @@ internal static class OptionNames
         ? $"--option: '{AsArgument(key.Path)}' is not an option. "
             + (key.Nearest is null ? "docs/reference/configuration.md lists the options." : $"Did you mean {AsArgument(key.Nearest)}?")
         : null;
-
-    /// <summary>Splits a key at the separators that people write in place of the right one.</summary>
-    public static string[] Split(string key) => key.Split(['_', '.'], StringSplitOptions.RemoveEmptyEntries);
-
-    /// <summary>Finds the option of a key that is spelled right, but is in the wrong section or has wrong separators.</summary>
-    private static string? FindMisplaced(string path)
-    {
-        var name = ConfigurationPath.Combine(Split(ConfigurationPath.GetSectionKey(path)));
-        return Sections.Select(section => section + name).FirstOrDefault(IsOption);
-    }
 
     private static string AsArgument(string path) => path[Prefix.Length..].Replace(':', '.');
 

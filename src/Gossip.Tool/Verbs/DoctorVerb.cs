@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Gossip.Tool;
@@ -26,7 +27,8 @@ internal static class DoctorVerb
         }
         catch (OptionsValidationException e)
         {
-            foreach (var failure in e.Failures)
+            // The check of the spelling has named each mistyped key, with its file.
+            foreach (var failure in e.Failures.Where(static failure => !failure.EndsWith(UnknownKey.Cure, StringComparison.Ordinal)))
             {
                 Print(new("options", Verdict.Problem, failure));
             }

@@ -29,7 +29,7 @@ internal sealed class SocketTransport : ITransport
         _options = options;
         _listener = bound.Listener;
         _udpSocket = bound.Datagrams;
-        _datagramLink = _udpSocket is null ? null : new DatagramLink(_udpSocket, Counters, options.Admits);
+        _datagramLink = _udpSocket is null ? null : new DatagramLink(_udpSocket, Counters, AdmitsDatagram);
         LocalEndpoint = _listener is null ? NodeEndpoint.NotListening : NodeEndpoint.From((IPEndPoint)_listener.LocalEndPoint!);
     }
 
@@ -201,8 +201,11 @@ internal sealed class SocketTransport : ITransport
         _stop.Dispose();
     }
 
-    private bool IsAdmitted(Socket socket) =>
-        _options.Admits is not { } admits || (socket.RemoteEndPoint is IPEndPoint from && admits(NodeEndpoint.From(from)));
+    private bool AdmitsDatagram(NodeEndpoint sender) => _options.Admits?.Invoke(sender) != false && _options.Users?.AdmitsDatagram(sender) != false;
+
+    private bool IsAdmitted(Socket socket) => socket.RemoteEndPoint is IPEndPoint from
+        && _options.Admits?.Invoke(NodeEndpoint.From(from)) != false
+        && _options.Users?.AdmitsConnection(from, (IPEndPoint?)socket.LocalEndPoint) != false;
 
     private async Task AcceptAsync(Socket listener)
     {

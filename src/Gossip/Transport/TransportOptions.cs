@@ -21,6 +21,9 @@ internal sealed record TransportOptions
     /// </summary>
     public Predicate<NodeEndpoint>? Admits { get; init; }
 
+    /// <summary>Refuses the datagrams and the accepted connections of other users, or null.</summary>
+    public UserGate? Users { get; init; }
+
     /// <summary>Dials peers. Default: TCP.</summary>
     public LinkDialer Dialer { get; init; } = SocketDial.Plain;
 

@@ -8,14 +8,13 @@ using Member = Gossip.ClusterMember;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Runs the <see cref="AddressCheck"/> for each silo that this silo or client finds, and logs the faults. Errors of the start repeat them.</summary>
-internal sealed partial class AddressWatch(GossipNode node, ILogger<AddressWatch> logger) : IDisposable
+internal sealed partial class AddressWatch(GossipNode node, SafeLogger<AddressWatch> logger) : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(4);
 
     /// <summary>One cause mostly hits all silos, so a few examples are enough.</summary>
     private const int MaxQuoted = 3;
 
-    private readonly ILogger _logger = new SafeLogger(logger);
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<(NodeInstance Member, IPEndPoint Endpoint)> _reached = [];
     private volatile string[] _faults = [];

@@ -11,12 +11,11 @@ namespace Orleans.Clustering.Gossip;
 /// Gives Orleans' membership to the node of a client with another provider, as its seeds and for its messages. It asks the silos, because a list of
 /// gateways has neither silo ports nor all silos. It resolves its services late, because it is a part of the options.
 /// </summary>
-internal sealed partial class ClientMembership(IServiceProvider services, ILogger<ClientMembership> logger) : ISeedProvider
+internal sealed partial class ClientMembership(IServiceProvider services, SafeLogger<ClientMembership> logger) : ISeedProvider
 {
     /// <summary>The polling interval while gossip's view differs from the last copy of Orleans' membership.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
-    private readonly ILogger _logger = new SafeLogger(logger);
     private readonly CopyFailures _failures = new(TimeProvider.System);
     private volatile (SiloAddress Address, SiloStatus Status)[] _silos = [];
     private long _readAt;

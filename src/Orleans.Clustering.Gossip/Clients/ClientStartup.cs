@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -10,7 +11,7 @@ namespace Orleans.Clustering.Gossip;
 /// Orleans' default filter retries only Orleans' exceptions, so it gets the failure inside one. An application's own filter gets the failure itself.
 /// </remarks>
 internal sealed partial class ClientStartup(
-    GossipNode node, ClientNode client, IOptions<GossipClusteringOptions> options, IServiceProvider services, ILogger<ClientStartup> logger)
+    GossipNode node, ClientNode client, IOptions<GossipClusteringOptions> options, IServiceProvider services, SafeLogger<ClientStartup> logger)
 {
     private bool HasDefaultFilter => services.GetService<IClientConnectionRetryFilter>()?.GetType().Name == "LinearBackoffClientConnectionRetryFilter";
 

@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 [Alias("gossip.IMessageGateGrain")]
 public interface IMessageGateGrain : IGrainWithIntegerKey
 {
-    /// <summary>The <c>InterfaceMethod</c> that filters see. It names the call's arguments. The call's result is the reply to a request, or else null.</summary>
+    /// <summary>The <c>InterfaceMethod</c> that filters see. The call's result is the reply to a request, or else null.</summary>
     /// <param name="message">The message. For an inbox, a stream or a handler without a type, its <see cref="global::Gossip.MessageContext"/>.</param>
     /// <param name="topic">The topic of a publication or a request, or null.</param>
     /// <returns>Nothing, because the handler runs in its place.</returns>

@@ -1,4 +1,6 @@
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
 
@@ -28,6 +30,7 @@ public static class GossipPlacementSiloBuilderExtensions
             return builder;
         }
 
+        services.TryAddSingleton(typeof(SafeLogger<>)); // so that a missing node gets its own error
         AddObservers(services);
         services.AddSingleton<GrainClasses>();
         services.AddSingleton<StateInspector>().AddSingleton<SiloManifests>();

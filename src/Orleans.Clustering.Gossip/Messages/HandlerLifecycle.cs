@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Runtime;
 using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -7,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Opens the application's handlers when the silo or client has become active, and closes them before it stops being so.</summary>
 internal sealed partial class HandlerLifecycle(
-    GossipNode node, OrleansMessageHost handlers, IOptions<GossipClusteringOptions> options, ILogger<HandlerLifecycle> logger)
+    GossipNode node, OrleansMessageHost handlers, IOptions<GossipClusteringOptions> options, SafeLogger<HandlerLifecycle> logger)
     : ILifecycleParticipant<ISiloLifecycle>, ILifecycleParticipant<IClusterClientLifecycle>
 {
     public void Participate(ISiloLifecycle lifecycle) => Subscribe(lifecycle);

@@ -1,11 +1,11 @@
 using Gossip;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Gives Orleans' membership to the node, which sends the application's messages by it.</summary>
-internal sealed class MembershipFeed(GossipNode node, IServiceProvider services, ILogger<MembershipFeed> logger) : SiloTask(node, logger)
+internal sealed class MembershipFeed(GossipNode node, IServiceProvider services, SafeLogger<MembershipFeed> logger) : SiloTask(node, logger)
 {
     public static void Give(GossipNode node, IEnumerable<(SiloAddress Address, SiloStatus Status)> silos) => node.Messages.HostLink.Follow(
         silos.ToDictionary(static silo => SiloRow.KeyOf(silo.Address), static silo => StateOf(silo.Status), StringComparer.Ordinal));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -106,7 +107,7 @@ public sealed partial class GossipReminderCopy
             throw ChangedMeanwhile("since the plan was made, so nothing is copied");
         }
 
-        var logger = _services.GetRequiredService<ILogger<GossipReminderCopy>>();
+        var logger = _services.GetRequiredService<SafeLogger<GossipReminderCopy>>();
         LogBegins(logger, current);
         await current.ApplyAsync(cancellationToken).ConfigureAwait(false);
 

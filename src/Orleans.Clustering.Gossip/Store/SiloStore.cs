@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
@@ -54,7 +54,7 @@ internal sealed class SiloStore(IServiceProvider services)
     /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
     public async Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var wait = new StartupWait(services.GetRequiredService<ILogger<SiloStore>>(), "the store", DescribeWait);
+        using var wait = new StartupWait(services.GetRequiredService<SafeLogger<SiloStore>>(), "the store", DescribeWait);
         await ReadWhenAvailableAsync(token => Entries.GetAsync(KeyPrefix, token), timeout, cancellationToken).ConfigureAwait(false);
     }
 

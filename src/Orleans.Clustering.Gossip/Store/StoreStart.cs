@@ -1,3 +1,4 @@
+using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
@@ -6,7 +7,7 @@ namespace Orleans.Clustering.Gossip;
 /// Lets a silo that finds the others through Orleans' table wait for the store, before stream providers and startup tasks use it. The wait begins when
 /// that table lists the silo, and the silo starts even without the store: a platform may start the missing voters only after this silo.
 /// </summary>
-internal sealed partial class StoreStart(SiloStore store, ILogger<StoreStart> logger) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed partial class StoreStart(SiloStore store, SafeLogger<StoreStart> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>The wait is <c>InitializationTimeout</c> divided by this number, so 30 s by default.</summary>
     private const int Parts = 6;

@@ -227,17 +227,57 @@ public sealed class GossipConfigurationTests
     }
 
     [Theory]
-    [InlineData("Seed:0", "Gossip:Seeds")]
-    [InlineData("encryptionKey", "Gossip:EncryptionKeys")]
-    [InlineData("Table:Directory", "Gossip:Table:DataDirectory")]
-    [InlineData("Listener:Urls", "Did you mean Gossip:Listener:Url?")]
-    [InlineData("AllowedNetworks", "protects nothing")]
-    public void Unknown_key_is_logged_with_the_nearest_option(string key, string nearest)
+    [InlineData("Seed:0", "Seeds")]
+    [InlineData("encryptionKey", "EncryptionKeys")]
+    [InlineData("AllowNetworks", "AllowedNetworks")]
+    [InlineData("Allowed_Networks", "AllowedNetworks")]
+    [InlineData("Table:AllowedNetworks", "AllowedNetworks")]
+    [InlineData("Table:DataDirectoy", "Table:DataDirectory")]
+    [InlineData("Table:DataDir", "Table:DataDirectory")]
+    [InlineData("Table:Directory", "Table:DataDirectory")]
+    [InlineData("DataDirectory", "Table:DataDirectory")]
+    [InlineData("Tabel:DataDirectory", "Table:DataDirectory")]
+    [InlineData("Storage:DataDirectory", "Table:DataDirectory")]
+    [InlineData("Table_DataDirectory", "Table:DataDirectory")]
+    [InlineData("Table:DeathVotes", "DeathVotes")]
+    [InlineData("Tgas", "Tags")]
+    [InlineData("Listener:Urls", "Listener:Url")]
+    public void Mistyped_or_misplaced_key_fails_the_start(string key, string meant)
+    {
+        var error = Assert.Throws<OptionsValidationException>(() => Read((key, "a")));
+
+        Assert.Contains($"is not an option. Did you mean Gossip:{meant}?", Assert.Single(error.Failures), StringComparison.Ordinal);
+    }
+
+    /// <summary>Such keys are of a later version, of the application, or of a silo that shares the configuration.</summary>
+    [Theory]
+    [InlineData("AllowRestarts")]
+    [InlineData("SeedsFileFormat")]
+    [InlineData("Table:MaxVoters2026")]
+    [InlineData("Quorum:Size")]
+    [InlineData("Enabled")]
+    [InlineData("Port")]
+    [InlineData("GrainConnections")]
+    [InlineData("_Seeds")]
+    [InlineData("//DataDirectory")]
+    [InlineData("#Table:DataDirectory")]
+    public void Other_unknown_key_is_only_logged(string key)
     {
         var log = new LogLines();
-        Read(Configuration((key, "")), log);
-        Assert.Equal(1, log.Count("Gossip:" + key.Replace(":0", "", StringComparison.Ordinal)));
-        Assert.Equal(1, log.Count(nearest));
+
+        Read(Configuration((key, "a")), log);
+
+        Assert.Equal(1, log.Count("is not an option, and has no effect"));
+    }
+
+    [Fact]
+    public void Empty_list_of_networks_is_logged()
+    {
+        var log = new LogLines();
+
+        Read(Configuration(("AllowedNetworks", "")), log);
+
+        Assert.Equal(1, log.Count("Gossip:AllowedNetworks is empty, so it protects nothing"));
     }
 
     [Fact]

@@ -113,11 +113,18 @@ public sealed class SeveralCardsTests
         var client = await site.AddServerAsync(clientReachesSeeds ? [front, Card.Seeds] : [front]);
         await silos.LaunchAsync(Counted with { Program = program });
         await Task.WhenAll(silos.Select(static silo => silo.WaitForAsync(Verb.Ready, ShopProtocol.Healthy)));
-        await client.StartAsync(Client.Unset("Gossip:Seeds").Set("Gossip:Seeds", $"{frontNetwork}.1,{frontNetwork}.2") with { Program = program });
+        var clientSettings = Client.Unset("Gossip:Seeds").Set("Gossip:Seeds", $"{frontNetwork}.1,{frontNetwork}.2");
+        await client.StartAsync(clientSettings with { Program = program });
         var addresses = await silos[0].AskAsync(Verb.ListSilos);
 
         foreach (var silo in silos)
         {
+            if (silo == silos[^1])
+            {
+                await client.StopAsync(); // the last silo closes the ports to clients of 0.13
+                await client.StartAsync(clientSettings);
+            }
+
             await new[] { silo }.ReplaceAsync(Counted);
             await client.WaitForAsync(Verb.Send, $"{silos.Length}");
         }

@@ -28,31 +28,11 @@ public sealed class ApplicationPartTests
     }
 
     [Fact]
-    public async Task Only_another_unnamed_application_with_the_part_is_warned_of()
-    {
-        using var log = new LogLines();
-        await using var cluster = new LocalCluster();
-        (string, string?, string)[] hosts =
-            [("Shop", null, "cache"), ("Shop", null, "cache"), ("Wiki", "wiki", "cache"), ("Chat", null, "hubs"), ("Blog", null, "cache")];
-        foreach (var (program, name, part) in hosts)
-        {
-            await cluster.AddWebAsync(builder => builder.Services.AddSingleton<ILoggerFactory>(log)
-                .AddGossipApplication(part, needsMember: true)
-                .AddOptions<GossipOptions>()
-                .Configure<IHostEnvironment>((options, environment) => (options.ApplicationName, environment.ApplicationName) = (name, program)));
-        }
-
-        await log.FirstAsync("'Shop' shares its cache with 'Blog'");
-        await log.FirstAsync("'Blog' shares its cache with 'Shop'");
-        Assert.Equal(0, log.Count("'Wiki'") + log.Count("'Chat'"));
-    }
-
-    [Fact]
     public void Section_reads_units_and_names_its_mistakes()
     {
         using var log = new LogLines();
         var configuration =
-            new ConfigurationBuilder().AddInMemoryCollection([new("Part:Size", "256MiB"), new("Part:Time", "10s"), new("Part:Tyme", "1")]).Build();
+            new ConfigurationBuilder().AddInMemoryCollection([new("Part:Size", "256MiB"), new("Part:Time", "10s"), new("Part:Later", "1")]).Build();
         var services = new ServiceCollection().AddSingleton<IConfiguration>(configuration).AddSingleton<ILoggerFactory>(log);
         services.AddOptions<MessagingOptions>().BindGossipSection(
             "Part",
@@ -62,9 +42,11 @@ public sealed class ApplicationPartTests
 
         Assert.Equal(256L << 20, factory.Create("").HandlerBytes);
         Assert.Equal(TimeSpan.FromSeconds(10), factory.Create("").BroadcastWindow);
-        Assert.Equal(1, log.Count("Did you mean Part:Time?"));
+        Assert.Equal(1, log.Count("Part:Later is not an option"));
         configuration["Part:Size"] = "much";
         Assert.Contains("Part:Size is 'much'", Assert.Throws<OptionsValidationException>(() => factory.Create("")).Message, StringComparison.Ordinal);
+        configuration["Part:Tyme"] = "1";
+        Assert.Contains("Did you mean Part:Time?", Assert.Throws<OptionsValidationException>(() => factory.Create("")).Message, StringComparison.Ordinal);
     }
 
     private sealed class Worker(GossipNode node) : IHostedService

@@ -141,7 +141,7 @@ public sealed class GrainConnectionTests
     {
         await using var cluster = new KeyedCluster();
         var keys = (await cluster.AddSiloAsync(Encrypted)).Get<GossipNode>().Keys;
-        var old = cluster.Key;
+        var old = cluster.Key!;
         var next = Enumerable.Repeat(0, 100).Select(static _ => GossipKeys.Generate()).First(key => GossipKeys.Describe(key).Id != keys.Primary);
 
         keys.Add(next);
@@ -173,7 +173,7 @@ public sealed class GrainConnectionTests
         var builder = new InProcessTestClusterBuilder(initialSilosCount: 2);
         builder.ConfigureSilo((_, silo) => silo.UseSmallCache().UseGossipClustering(options => options.EncryptionKeys.Add(key)));
         await using var cluster = builder.Build();
-        await cluster.DeployAsync();
+        await cluster.DeployAsync(Token);
 
         Assert.Equal("", await cluster.Client.GetGrain<IAmbientGrain>(0).GetAsync("user"));
     }

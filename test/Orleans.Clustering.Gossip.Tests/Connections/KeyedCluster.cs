@@ -11,7 +11,7 @@ internal sealed class KeyedCluster(bool isBeside = false) : IAsyncDisposable
     private readonly DatabaseCluster _hosts = new(Database.Redis);
     private readonly List<IHost> _silos = [];
 
-    public string Key { get; set; } = GossipKeys.Generate();
+    public string? Key { get; set; } = GossipKeys.Generate();
 
     public IReadOnlyList<IHost> Silos => _silos;
 
@@ -64,7 +64,13 @@ internal sealed class KeyedCluster(bool isBeside = false) : IAsyncDisposable
 
     public static IPEndPoint GatewayOf(IHost silo) => silo.Get<ILocalSiloDetails>().GatewayAddress.Endpoint;
 
-    public void AddKey(GossipOptions options) => options.EncryptionKeys.Add(Key);
+    public void AddKey(GossipOptions options)
+    {
+        if (Key is not null)
+        {
+            options.EncryptionKeys.Add(Key);
+        }
+    }
 
     public Task StopAsync(IHost silo)
     {

@@ -44,6 +44,7 @@ public sealed class DeathVotesTests : IDisposable
             ["InitializationTimeout"] = "00:01:00",
             ["DeathVotes"] = "None",
             ["StopWithoutMajorityAfter"] = "00:00:02",
+            ["GrainConnections"] = "Open",
         };
 
         var options = Read([.. values.Select(static option => $"{option.Key}={option.Value}")]);
@@ -58,11 +59,11 @@ public sealed class DeathVotesTests : IDisposable
         Assert.Equal(TimeSpan.FromSeconds(2), Read("StopWithoutMajorityAfter=2s").StopWithoutMajorityAfter); // and validation refuses it
 
     [Fact]
-    public void Misspelled_option_gets_one_warning_with_its_name()
+    public void Misspelled_option_fails_the_start_with_its_name()
     {
-        Read("DeathVote=None");
+        var error = Assert.Throws<OptionsValidationException>(() => Read("DeathVote=None"));
 
-        Assert.Contains("Gossip:DeathVotes?", Assert.Single(_warnings.Lines), StringComparison.Ordinal);
+        Assert.Contains("Gossip:DeathVotes?", Assert.Single(error.Failures), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -69,14 +69,14 @@ public sealed class GossipProviderBuilderTests
         using var warnings = new Warnings();
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Configuration.AddInMemoryCollection(
-            new Dictionary<string, string?> { [$"{Section}:ProviderType"] = "Gossip", [$"{section}:Listener:Url"] = url, [$"{section}:Listener:Urls"] = url });
+            new Dictionary<string, string?> { [$"{Section}:ProviderType"] = "Gossip", [$"{section}:Listener:Url"] = url, [$"{section}:Listener:Port"] = url });
         builder.Services.AddSingleton<ILoggerProvider>(warnings);
         builder.UseOrleans().AddGossipWebListener();
         using var host = builder.Build();
 
         Assert.Equal(url, host.Services.GetRequiredService<IOptions<GossipWebListenerOptions>>().Value.Url);
         _ = host.Services.GetRequiredService<IOptions<GossipOptions>>().Value;
-        Assert.Contains($"Did you mean {section}:Listener:Url?", Assert.Single(warnings.Lines), StringComparison.Ordinal);
+        Assert.Contains($"{section}:Listener:Port is not an option", Assert.Single(warnings.Lines), StringComparison.Ordinal);
     }
 
     private static GossipClusteringOptions Read(params (string Key, string Value)[] settings)

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Each filter gets a request and the same call to a grain, which is the control. The silo also has Orleans' dashboard, whose filter reads calls.</summary>
+/// <summary>Each filter gets a request and the same call to a grain, which is the control. The silo also has Orleans' dashboard.</summary>
 [Real]
 public sealed class FilterOracleTests(FilterOracleTests.Silo silo) : IClassFixture<FilterOracleTests.Silo>
 {

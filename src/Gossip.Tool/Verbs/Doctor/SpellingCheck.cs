@@ -29,7 +29,7 @@ internal static class SpellingCheck
     private static IEnumerable<Finding> Check(IConfigurationRoot application, IConfigurationSection section, IEnumerable<string> otherKeys)
     {
         var (unknown, warnings) = OptionNames.Check(section, otherKeys);
-        return unknown.Where(static key => ConfigurationPath.GetSectionKey(key.Path) is not ['/' or '#' or '_', ..]) // comments in JSON
+        return unknown.Where(static key => !key.IsComment)
             .Select(key => new Finding(Subject, Verdict.Problem, $"{Locate(application, key.Path)} is not an option, and has no effect.{key.Suggestion}"))
             .Concat(warnings.Select(static warning => new Finding(Subject, Verdict.Note, warning)));
     }
@@ -44,7 +44,7 @@ internal static class SpellingCheck
     {
         foreach (var key in application.GetChildren().Select(static child => child.Key).Where(static key => key != SeedProvider.DefaultVariable))
         {
-            if (OptionNames.Split(key) is [var section, _, ..] parts && section.Equals(GossipOptions.SectionName, StringComparison.OrdinalIgnoreCase)
+            if (OptionPaths.Split(key) is [var section, _, ..] parts && section.Equals(GossipOptions.SectionName, StringComparison.OrdinalIgnoreCase)
                 && OptionNames.IsOption(ConfigurationPath.Combine(parts[1..])))
             {
                 yield return new(

@@ -1,7 +1,6 @@
 using Gossip;
 using Gossip.Hosting;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -11,8 +10,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 internal static class GossipApplicationExtensions
 {
     /// <summary>
-    /// Adds a gossip node for a part that <see cref="GossipOptions.ApplicationName"/> keeps apart. The node warns if different applications share the part
-    /// without names.
+    /// Adds a gossip node for a part that <see cref="GossipOptions.ApplicationName"/> keeps apart. The start fails if different programs would
+    /// share the part by accident.
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="part">The name of the part: <c>cache</c>, <c>hubs</c> or <c>keys</c>.</param>
@@ -26,16 +25,8 @@ internal static class GossipApplicationExtensions
 
     internal static IServiceCollection AddPart(this IServiceCollection services, string part, bool needsMember)
     {
-        var added = new GossipApplicationPart(part, needsMember);
-        services.AddSingleton(added).AddHostedService<SharingWarning>().AddOptions<GossipOptions>()
-            .Validate(options => !needsMember || !options.Client, $"Only members of the cluster can use the {part}. Remove Gossip:Client.")
-            .PostConfigure<IServiceProvider>((options, provider) =>
-            {
-                if (options.ApplicationName is null && provider.GetService<IHostEnvironment>()?.ApplicationName is { Length: > 0 } program)
-                {
-                    options.Metadata[added.MetadataKey] = program;
-                }
-            });
+        services.AddSingleton(new GossipApplicationPart(part, needsMember)).AddHostedService<OtherProgramWatch>().AddOptions<GossipOptions>()
+            .Validate(options => !needsMember || !options.Client, $"Only members of the cluster can use the {part}. Remove Gossip:Client.");
         return services;
     }
 

@@ -1,15 +1,6 @@
 namespace Gossip;
 
 /// <summary>A part that was added with <c>AddGossipApplication</c>. The container has one instance for each call.</summary>
-internal sealed class GossipApplicationPart
-{
-    internal GossipApplicationPart(string name, bool needsMember) => (Name, MetadataKey, NeedsMember) = (name, $"gossip.unnamed.{name}", needsMember);
-
-    /// <summary>Whether the part works only on a member of the cluster.</summary>
-    public bool NeedsMember { get; }
-
-    internal string Name { get; }
-
-    /// <summary>The key under which a node without <see cref="GossipOptions.ApplicationName"/> announces the program that uses the part.</summary>
-    internal string MetadataKey { get; }
-}
+/// <param name="Name">The name of the part, such as <c>cache</c>.</param>
+/// <param name="NeedsMember">Whether the part works only on a member of the cluster.</param>
+internal sealed record GossipApplicationPart(string Name, bool NeedsMember);

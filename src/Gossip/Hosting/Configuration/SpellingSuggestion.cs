@@ -6,6 +6,16 @@ internal static class SpellingSuggestion
     /// <summary>Whether two names differ in at most half of their letters.</summary>
     public static bool IsNear(string actual, string candidate) => Distance(actual, candidate) * 2 <= Math.Max(actual.Length, candidate.Length);
 
+    /// <summary>Whether a name is a known one with a few wrong letters, with its letters mixed up, or cut short.</summary>
+    public static bool Resembles(string actual, string known)
+    {
+        const int LettersPerSlip = 4;
+        var hasFewSlips = Distance(actual, known) <= Math.Max(1, known.Length / LettersPerSlip);
+        var isMixedUp = actual.ToUpperInvariant().Order().SequenceEqual(known.ToUpperInvariant().Order());
+        var isCutShort = known.Contains(actual, StringComparison.OrdinalIgnoreCase);
+        return IsNear(actual, known) && (hasFewSlips || isMixedUp || isCutShort);
+    }
+
     /// <summary>Computes the edit distance (Levenshtein 1966), ignoring case: the number of letters that must be changed, added or removed.</summary>
     public static int Distance(string from, string to)
     {

@@ -48,8 +48,7 @@ internal sealed class AddressPlan(
         {
             if (options.Network is { } network)
             {
-                var address = GossipAddress.ParseBind(options.BindAddress ?? $"{IPAddress.Loopback}");
-                var bound = network.Bind(NodeEndpoint.From(address.Ip!, (ushort)address.Port), streamOnly: options.Client || !options.HasDatagrams);
+                var bound = BindInMemory(options, network);
                 return new AddressPlan(
                     SocketTransport.Bind(new TransportOptions { BindEndpoint = bound.LocalEndpoint, DialOnly = true }),
                     bound,
@@ -61,8 +60,7 @@ internal sealed class AddressPlan(
 
             var addresses = options.Client || options.WebOnly ? OwnAddress.None
                 : await OwnAddress.ResolveAsync(options, new SeedResolver(), seedResolver, FindCandidates, cancellationToken).ConfigureAwait(false);
-            transport = options.BindAddress is null && !options.Client && !options.WebOnly ? BindLoopback(options, dialer, gate, tls, time)
-                : SocketTransport.Bind(CreateTransportOptions(options, dialer, gate, tls, time, addresses.Bind));
+            transport = options.BindAddress is null && !options.Client && !options.WebOnly ? BindLoopback(BindSockets) : BindSockets(addresses.Bind);
             var advertised = addresses.GetAdvertised(transport.LocalEndpoint.Port);
             if (GetWebAddress(options) is { } web && !options.Client)
             {
@@ -82,6 +80,8 @@ internal sealed class AddressPlan(
             throw;
         }
 
+        SocketTransport BindSockets(NodeEndpoint endpoint) => SocketTransport.Bind(CreateTransportOptions(options, dialer, gate, tls, time, endpoint));
+
         IEnumerable<IPAddress> FindCandidates() => OwnAddress.FindCandidates(options, MachineAddresses.Read());
     }
 
@@ -91,14 +91,26 @@ internal sealed class AddressPlan(
     private static WebAddress? GetWebAddress(GossipOptions options) =>
         options.Web.Address is { } text && WebAddress.TryParse(text, out var web, out _) ? web : null;
 
+    private static ITransport BindInMemory(GossipOptions options, IVirtualNetwork network)
+    {
+        var isStreamOnly = options.Client || !options.HasDatagrams;
+        if (options.BindAddress is null)
+        {
+            return BindLoopback(endpoint => network.Bind(endpoint, isStreamOnly));
+        }
+
+        var address = GossipAddress.ParseBind(options.BindAddress);
+        return network.Bind(NodeEndpoint.From(address.Ip!, (ushort)address.Port), isStreamOnly);
+    }
+
     /// <summary>Binds to the default port on loopback, or to the next free port, so that processes started without options find each other.</summary>
-    private static SocketTransport BindLoopback(GossipOptions options, WebDialer web, NetworkGate gate, TlsLinks? tls, TimeProvider time)
+    private static T BindLoopback<T>(Func<NodeEndpoint, T> bind)
     {
         for (var port = GossipAddress.DefaultPort; ; port++)
         {
             try
             {
-                return SocketTransport.Bind(CreateTransportOptions(options, web, gate, tls, time, NodeEndpoint.From(IPAddress.Loopback, (ushort)port)));
+                return bind(NodeEndpoint.From(IPAddress.Loopback, (ushort)port));
             }
             catch (GossipBindException) when (port < GossipAddress.DefaultPort + MaxLoopbackPorts - 1)
             {
@@ -117,6 +129,8 @@ internal sealed class AddressPlan(
             DialOnly = options.Client || options.WebOnly,
             MaxDatagramSize = options.MaxDatagramSize,
             Admits = gate.SourceFilter,
+            Users = gate.Users,
+            Dialer = gate.Users is { } users ? users.Dial : SocketDial.Plain,
             TimeProvider = time,
         };
         if (tls is not null)

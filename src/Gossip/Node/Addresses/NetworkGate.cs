@@ -1,6 +1,7 @@
 using System.Net;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node;
@@ -18,6 +19,9 @@ internal sealed class NetworkGate(IEnumerable<string> networks, TimeProvider tim
 
     /// <summary>Tests whether a source address is accepted. Null if all addresses are accepted.</summary>
     public Predicate<NodeEndpoint>? SourceFilter => _ranges.Length == 0 ? null : IsAllowed;
+
+    /// <summary>The check of local users, or null if a secret or a setting takes its place.</summary>
+    public UserGate? Users { get; init; }
 
     public long Refused => _refused.Value;
 

@@ -1,3 +1,4 @@
+using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
@@ -6,7 +7,7 @@ namespace Orleans.Clustering.Gossip;
 /// Lets the grains save if the token of a stop has fired before Orleans' stop began. Orleans then deactivates nothing, although the token would have left
 /// it enough time without the drain before it.
 /// </summary>
-internal sealed partial class CancelledStop(LocalGrains grains, ILogger<CancelledStop> logger)
+internal sealed partial class CancelledStop(LocalGrains grains, SafeLogger<CancelledStop> logger)
 {
     private static readonly MoveOutcome.Deactivated Cause = new(DeactivationCause.MigrationFailed, "the shutdown was cancelled first");
 

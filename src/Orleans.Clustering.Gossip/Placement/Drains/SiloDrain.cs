@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip;
+using Gossip.Runtime;
 using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 
@@ -7,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Cordons and drains this silo. The state is the node's metadata, so a restart ends it. Thread-safe.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
-internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, CordonPropagation propagation, ILogger<SiloDrain> logger)
+internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, CordonPropagation propagation, SafeLogger<SiloDrain> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     private static readonly SiloOrder SeeCordon = new(OrderKind.SeeCordon);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip;
+using Gossip.Runtime;
 using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 
@@ -16,7 +17,7 @@ internal sealed partial class StrayGrains(
     Destinations destinations,
     SiloManifests manifests,
     IClusterMembershipService membership,
-    ILogger<StrayGrains> logger) : SiloTask(node, logger)
+    SafeLogger<StrayGrains> logger) : SiloTask(node, logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gossip;
+using Gossip.Runtime;
 using Gossip.Silos;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -15,7 +16,7 @@ internal sealed partial class SiloOrderDesk(
     AddressCaches caches,
     StoppingSilos stopping,
     IOptions<GossipClusteringOptions> options,
-    ILogger<SiloOrderDesk> logger) : ILifecycleParticipant<ISiloLifecycle>
+    SafeLogger<SiloOrderDesk> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     public const int MaxOrderBytes = 64 * 1024;
 

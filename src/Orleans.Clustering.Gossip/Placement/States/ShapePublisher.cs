@@ -1,4 +1,5 @@
 using System.Reflection;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -17,7 +18,7 @@ internal interface IStateShapes;
 /// Writes into this silo's manifest which states it can take. Orleans spreads manifests itself, also while gossip is blocked. <see cref="SiloManifests"/>
 /// reads them.
 /// </summary>
-internal sealed partial class ShapePublisher(IServiceProvider services, ILogger<ShapePublisher> logger)
+internal sealed partial class ShapePublisher(IServiceProvider services, SafeLogger<ShapePublisher> logger)
     : IGrainPropertiesProvider, IGrainInterfacePropertiesProvider
 {
     /// <summary>The id of <see cref="IStateShapes"/>, and its property with all shapes in a row.</summary>

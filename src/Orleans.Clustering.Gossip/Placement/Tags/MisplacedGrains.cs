@@ -1,9 +1,10 @@
+using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Takes off the grains that require a tag which this silo has lost. Thread-safe.</summary>
-internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mover, Destinations destinations, ILogger<MisplacedGrains> logger)
+internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mover, Destinations destinations, SafeLogger<MisplacedGrains> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly Lock _gate = new();

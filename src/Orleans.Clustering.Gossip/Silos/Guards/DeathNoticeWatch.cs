@@ -1,10 +1,11 @@
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Makes Orleans read its table, with any provider, when another silo says that this one was declared dead. If so, Orleans stops the silo.</summary>
-internal sealed partial class DeathNoticeWatch(SiloNode silo, IServiceProvider services, ILogger<DeathNoticeWatch> logger) : SiloTask(silo.Node, logger)
+internal sealed partial class DeathNoticeWatch(SiloNode silo, IServiceProvider services, SafeLogger<DeathNoticeWatch> logger) : SiloTask(silo.Node, logger)
 {
     /// <summary>The shortest time between two reads, because all other silos repeat their notices.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);

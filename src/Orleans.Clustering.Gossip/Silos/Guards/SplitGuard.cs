@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Runtime;
 using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -8,7 +9,7 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Keeps a silo from starting while silos of its cluster run on another membership table. Each side would activate the same grains.</summary>
-internal sealed partial class SplitGuard(IServiceProvider services, IOptions<ClusterMembershipOptions> options, ILogger<SplitGuard> logger)
+internal sealed partial class SplitGuard(IServiceProvider services, IOptions<ClusterMembershipOptions> options, SafeLogger<SplitGuard> logger)
 {
     /// <summary>The longest wait for a replaced provider, whose database may be gone for good.</summary>
     public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -6,7 +7,7 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Gossips the silo's name, because the tool cannot read another provider's table.</summary>
-internal sealed partial class SiloNameNotice(GossipNode node, IOptions<SiloOptions> silo, ILogger<SiloNameNotice> logger)
+internal sealed partial class SiloNameNotice(GossipNode node, IOptions<SiloOptions> silo, SafeLogger<SiloNameNotice> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>The stage precedes the opening of the handlers, so a node that lists the silo as active has its name.</summary>

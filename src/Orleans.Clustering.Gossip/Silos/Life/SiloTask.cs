@@ -14,10 +14,10 @@ internal abstract partial class SiloTask : ILifecycleParticipant<ISiloLifecycle>
     private Task _task = Task.CompletedTask;
     private volatile bool _isDisposed;
 
-    protected SiloTask(GossipNode node, ILogger logger)
+    protected SiloTask(GossipNode node, SafeLogger logger)
     {
         Node = node;
-        _logger = new SafeLogger(logger);
+        _logger = logger;
         Stopping = _stop.Token;
     }
 

@@ -49,7 +49,7 @@ public sealed class SiloTaskTests
         Assert.True(hasContinued);
     }
 
-    private sealed class Work(GossipNode node, ILogger logger, Action<ILogger> run) : SiloTask(node, logger)
+    private sealed class Work(GossipNode node, ILogger logger, Action<ILogger> run) : SiloTask(node, new(logger))
     {
         protected override Task RunAsync()
         {
