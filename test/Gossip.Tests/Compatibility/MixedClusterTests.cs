@@ -335,10 +335,10 @@ public sealed class MixedClusterTests
         options.Seeds.Add(seed);
         options.MessageTypes.AddCodec(new Messaging.StandInForOrleans()); // so that our nodes write Orleans' form, as silos do
 
-        // The released program has its own classes for these numbers, which takes this upgrade step.
-        options.MessageTypes.Register<Note>(300, MessagePackCodec.Default);
-        options.MessageTypes.Register<Question>(301, MessagePackCodec.Default);
-        options.MessageTypes.Register<Answer>(302, MessagePackCodec.Default);
+        // The released program has its own classes for these numbers.
+        options.MessageTypes.Register<Note>(300);
+        options.MessageTypes.Register<Question>(301);
+        options.MessageTypes.Register<Answer>(302);
         options.MessageTypes.Register<Visit>(303);
         if (key.Length > 0)
         {
