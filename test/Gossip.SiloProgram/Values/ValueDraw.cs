@@ -7,7 +7,9 @@ namespace Gossip.SiloProgram.Values;
 internal sealed record DrawnValue(object Value, Type Written, Type Read);
 
 /// <summary>Draws a type, and a value of it. A seed gives the same in each process.</summary>
-internal sealed class ValueDraw(int seed)
+/// <param name="seed">The seed.</param>
+/// <param name="drawsRisks">Whether to draw also what some ways of writing must refuse.</param>
+internal sealed class ValueDraw(int seed, bool drawsRisks = false)
 {
     private const int MaxDepth = 2;
 
@@ -32,7 +34,44 @@ internal sealed class ValueDraw(int seed)
 
     private T OneOf<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 
-    private Shape Any(int depth) => (depth == 0 ? 0 : _random.Next(14)) switch
+    private Shape Any(int depth) => drawsRisks && depth > 0 && _random.Next(2) == 0 ? Risk(Any(depth - 1)) : Usual(depth);
+
+    private Shape Risk(Shape content) => _random.Next(6) switch
+    {
+        0 => Record(typeof(WithHidden<>), content),
+        1 => Collection(nameof(Derived), content),
+        2 => Collection(nameof(Compared), content),
+        3 => OneOf(Scalar(), content) with { Type = typeof(object) },
+        _ => Collection(nameof(Initialized), content),
+    };
+
+    private Shape Derived<T>(Shape item)
+    {
+        return OneOf(Of(Fill), Of<List<T>>(Fill), Of<IReadOnlyList<T>>(Fill));
+
+        Page<T> Fill()
+        {
+            var page = new Page<T> { Total = _random.Next(1, 3) };
+            page.AddRange(Some<T>(item));
+            return page;
+        }
+    }
+
+    private Shape Compared<T>(Shape value) => OneOf(
+        Of(() => new Dictionary<string, T>(StringComparer.OrdinalIgnoreCase) { ["Ann"] = (T)value.Create() }),
+        Of(() => new SortedDictionary<string, T>(StringComparer.Ordinal) { ["b"] = (T)value.Create(), ["C"] = (T)value.Create() }),
+        Of(() => ImmutableDictionary.Create<string, T>(StringComparer.OrdinalIgnoreCase).Add("Ann", (T)value.Create())));
+
+    private Shape Initialized<T>(Shape value) => Of(() =>
+    {
+        var state = new WithInitializers<T> { Limit = _random.Next(4), IsOpen = OneOf(false, true), ByName = { ["Ann"] = (T)value.Create() } };
+        state.Contact = OneOf(state.Contact, null, new(0, "own"));
+        state.Roles.RemoveRange(0, _random.Next(2));
+        state.Roles.AddRange(Some<string>(Text()));
+        return state.With(OneOf(null, "", "none"));
+    });
+
+    private Shape Usual(int depth) => (depth == 0 ? 0 : _random.Next(14)) switch
     {
         < 3 => Scalar(),
         < 5 => Collection(nameof(Sequence), Any(depth - 1)),
@@ -42,7 +81,7 @@ internal sealed class ValueDraw(int seed)
         10 => Any(depth - 1) with { Type = typeof(object) },
         11 => Record(typeof(Document<,>), Text(), Any(depth - 1)) with { Type = OneOf(typeof(IDocument), typeof(object)) },
         12 => Record(typeof(WithPrivate<>), Any(depth - 1)),
-        _ => Record(typeof(WithIgnored<>), Any(depth - 1)),
+        _ => Record(drawsRisks ? typeof(WithHidden<>) : typeof(WithIgnored<>), Any(depth - 1)), // without Orleans, an ignored member is meant to be lost
     };
 
     private Shape Text() => Of(() => _random.GetString("abcdeé ", OneOf(3, 40, 400, 3000)));

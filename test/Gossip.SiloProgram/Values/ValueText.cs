@@ -25,7 +25,7 @@ internal static partial class ValueText
         byte[] bytes => Convert.ToHexString(bytes),
         DateTime or DateTimeOffset => $"{value:o}",
         IFormattable scalar => scalar.ToString(null, CultureInfo.InvariantCulture),
-        IEnumerable items => ItemsOf(items),
+        IEnumerable items => ItemsOf(items) + value.GetType().GetProperty("Total")?.GetValue(value),
         _ => FieldsOf(value),
     };
 

@@ -71,3 +71,61 @@ internal sealed class CustomerIdConverter : JsonConverter<CustomerId>
 
     public override void Write(Utf8JsonWriter writer, CustomerId value, JsonSerializerOptions options) => writer.WriteStringValue($"{Label}{value.Value:N}");
 }
+
+/// <summary>Its content is in a private field, of which no attribute speaks.</summary>
+internal sealed class WithHidden<T>
+{
+    private T? _content;
+
+    public WithHidden()
+    {
+    }
+
+    public WithHidden(T content) => _content = content;
+
+    public string Name { get; set; } = "tea";
+
+    public void Replace(T content) => _content = content;
+
+    public override string ToString() => $"{_content}";
+}
+
+/// <summary>Each member begins with something else than the default of its type.</summary>
+[GenerateSerializer]
+internal sealed class WithInitializers<T>
+{
+    private static readonly Pair<int, string> Shared = new(1, "shared");
+
+    [Id(0)]
+    public int Limit { get; set; } = 3;
+
+    [Id(1)]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOpen { get; set; } = true;
+
+    [Id(2)]
+    public string? Note { get; private set; } = "none";
+
+    [Id(3)]
+    public List<string> Roles { get; } = ["reader"];
+
+    [Id(4)]
+    public Dictionary<string, T> ByName { get; set; } = new(StringComparer.OrdinalIgnoreCase);
+
+    [Id(5)]
+    public Pair<int, string>? Contact { get; set; } = Shared;
+
+    public WithInitializers<T> With(string? note)
+    {
+        Note = note;
+        return this;
+    }
+}
+
+/// <summary>A collection with a member of its own.</summary>
+[GenerateSerializer]
+internal sealed class Page<T> : List<T>
+{
+    [Id(0)]
+    public int Total { get; set; }
+}

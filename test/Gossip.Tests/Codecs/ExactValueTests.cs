@@ -59,9 +59,9 @@ public sealed class ExactValueTests
     {
         Assert.Equal(new Cat("Tom"), RoundTrip<Answer>(new Cat("Tom")).Value);
         Assert.Equal(0.5m, RoundTrip<Answer>(0.5m).Value);
+        Assert.Equal(new Dog(2), RoundTrip<Pet>(new Dog(2)).Value);
 
         Assert.Contains("rounded", Assert.Throws<PayloadException>(() => Codec.Serialize<Answer>(1m / 3)).Message, StringComparison.Ordinal);
-        Assert.Contains("classifier", Assert.Throws<PayloadException>(() => Codec.Serialize<Pet>(new Dog(2))).Message, StringComparison.Ordinal);
     }
 
     private static T RoundTrip<T>(T value) => Codec.Deserialize<T>(Codec.Serialize(value));

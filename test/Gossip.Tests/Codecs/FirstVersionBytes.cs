@@ -39,10 +39,6 @@ internal static class FirstVersionBytes
         Object json {"a":1,"b":[1.5,null,"x",true,"AQ=="]}
         Json messagepack 81a16a81a1619601ffcb3ff8000000000000a178c080
         Json json {"j":{"a":[1,-1,1.5,"x",null,{}]}}
-        Job messagepack 82a44e616d65a6726573697a65ac53656e64526573756c74546f82a649734e6f6e65c2a6507265666978a83030313132323333
-        Job json {"name":"resize","sendResultTo":{"isNone":false,"prefix":"00112233"}}
-        OwnedJob messagepack 82a44e616d65a6726573697a65a54f776e657282a2496482a649734e6f6e65c2a6507265666978a83030313132323333aa47656e65726174696f6e05
-        OwnedJob json {"name":"resize","owner":{"id":{"isNone":false,"prefix":"00112233"},"generation":5}}
         Facts messagepack 82a44e616d65a47a6f6e65a556616c756581a44b696e6405
         Facts json {"name":"zone","value":{"kind":5}}
         PublicFields messagepack 80

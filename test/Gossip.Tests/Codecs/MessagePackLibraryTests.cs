@@ -22,9 +22,8 @@ public sealed class MessagePackLibraryTests
         Assert.Equal("9200" + "93c003a164", Convert.ToHexStringLower(MessagePackCodec.Default.Serialize<IShape>(value)));
     }
 
-    /// <summary>It wrote all objects by the names of their properties.</summary>
     [Fact]
-    public void Annotated_type_of_the_first_version_is_still_read() =>
+    public void Annotated_type_reads_a_value_from_before_its_attributes() =>
         Assert.Equal(3, MessagePackCodec.Default.Deserialize<Dot>(Convert.FromHexString("82a15803a44e616d65a164")).X);
 
     [Fact]
@@ -51,7 +50,8 @@ public sealed class MessagePackLibraryTests
             200,
             new MessagePackCodec(
                 MessagePackSerializerOptions.Standard.WithResolver(CompositeResolver.Create([new PlainFormatter()], [StandardResolver.Instance]))));
-        Assert.Equal(7, types.Decode<Parcel>(types.Encode(Sample).Payload).Number);
+        Assert.Equal(7, types.Decode<Parcel>(types.Encode(new Parcel { Number = 7, Inner = new Plain(1, "") }).Payload).Number);
+        Assert.Contains("Plain.Text", Assert.Throws<PayloadException>(() => types.Encode(Sample)).Message, StringComparison.Ordinal); // its formatter drops it
     }
 
     [Fact]
@@ -83,11 +83,10 @@ public sealed class MessagePackLibraryTests
     }
 
     [Fact]
-    public void Annotated_member_that_the_receiver_cannot_set_is_refused_at_registration() =>
-        Assert.Contains(
-            "cannot set Lines. Add a setter",
-            Assert.Throws<MessageTypeException>(() => new MessageTypeRegistry().Register<AnnotatedGetter>(200)).Message,
-            StringComparison.Ordinal);
+    public void Annotated_member_that_the_receiver_cannot_set_is_refused() => Assert.Contains(
+        "AnnotatedGetter.Lines",
+        Assert.Throws<PayloadException>(() => new MessageTypeRegistry().Encode(new AnnotatedGetter { Lines = { "a" } })).Message,
+        StringComparison.Ordinal);
 
     [Fact]
     public void Derived_annotated_object_is_refused_where_no_union_names_it()
@@ -95,9 +94,9 @@ public sealed class MessagePackLibraryTests
         foreach (var codec in (MessagePackCodec[])[MessagePackCodec.Default, new(MessagePackSerializerOptions.Standard)])
         {
             var error = Assert.Throws<PayloadException>(() => codec.Serialize<List<Vehicle>>([new Vehicle(), new Truck { Load = 3 }]));
-            Assert.Contains("[Union(0, typeof(Truck))] to Vehicle", error.Message, StringComparison.Ordinal);
+            Assert.Matches(@"has a Truck, which would return as a Vehicle.*\[Union\]", error.Message);
             error = Assert.Throws<PayloadException>(() => codec.Serialize(new Parcel { Shape = new Dash { X = 3 } }));
-            Assert.Contains("[Union(1, typeof(Dash))] to IShape", error.Message, StringComparison.Ordinal);
+            Assert.StartsWith("Parcel.Shape", error.Message, StringComparison.Ordinal);
         }
     }
 

@@ -142,12 +142,12 @@ public sealed class ObjectConverterTests
     [Fact]
     public void Untyped_value_is_read_as_the_type_in_the_format()
     {
-        Assert.Equal(1L, Codec.Deserialize<object>(Codec.Serialize<object>((byte)1)));
+        Assert.Equal(1L, Codec.Deserialize<object>(Codec.Serialize((byte)1)));
         Assert.Equal(ulong.MaxValue, Codec.Deserialize<object>(Codec.Serialize<object>(ulong.MaxValue)));
-        Assert.Equal(1.5, Codec.Deserialize<object>(Codec.Serialize<object>(1.5f)));
+        Assert.Equal(1.5f, Codec.Deserialize<object>(Codec.Serialize<object>(1.5f)));
         var map = Assert.IsType<Dictionary<object, object?>>(Codec.Deserialize<object>(Codec.Serialize<object>(new Pair { X = 1 })));
         Assert.Equal(1L, map["X"]);
-        Assert.Equal(new object?[] { 1L, null, "a" }, Codec.Deserialize<object>(Codec.Serialize<object>(new object?[] { 1, null, "a" })));
+        Assert.Equal(new object?[] { 1, null, "a" }, Codec.Deserialize<object>(Codec.Serialize<object>(new object?[] { 1, null, "a" })));
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using System.Collections.ObjectModel;
 using System.Net;
 using System.Numerics;
 using System.Security.Claims;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -104,14 +103,8 @@ public sealed class PayloadShapeTests
             Refuses<WithInterface>(codec, "WithInterface.Thing", "[JsonDerivedType");
             Refuses<List<WithInterface>>(codec, "WithInterface.Thing", "[JsonDerivedType");
             Refuses<WithDelegate>(codec, "WithDelegate.Callback", "Action");
-            Refuses<WithToken>(codec, "WithToken.Token", "CancellationToken");
             Refuses<Stack<int>>(codec, "Stack", "");
             Refuses<List<ReadOnlyCollection<int>>>(codec, "ReadOnlyCollection", "");
-            Refuses<StringBuilder>(codec, nameof(StringBuilder), "Send its text");
-            Refuses<List<WithBuilder>>(codec, "WithBuilder.Text", "Send its text");
-            Refuses<OwnError>(codec, nameof(OwnError), "Send its text");
-            Refuses<MemoryStream>(codec, nameof(MemoryStream), "");
-            Refuses<ClaimsIdentity>(codec, nameof(ClaimsIdentity), "");
             Refuses<WithoutConstructor>(codec, nameof(WithoutConstructor), "[JsonConstructor]");
         }
 
@@ -126,21 +119,35 @@ public sealed class PayloadShapeTests
     }
 
     [Fact]
-    public void Getter_of_a_field_that_the_receiver_cannot_set_is_refused_at_registration()
+    public void Object_that_hides_its_state_is_refused()
     {
+        var (list, record) = (new HiddenList(), new HiddenListOfRecord<string>(7));
+        list.Add("tea");
+        record.Add("tea");
+        using var stream = new MemoryStream([1]);
+        using var source = new CancellationTokenSource();
         foreach (var codec in (IMessageCodec[])[MessagePackCodec.Default, JsonCodec.Default])
         {
-            Refuses(codec, static types => types.Register<HiddenList>(200));
-            Refuses(codec, static types => types.Register(200, ShapeJson.Default.HiddenList));
-            Refuses(codec, static types => types.Register<HiddenListOfRecord<string>>(200));
-            Refuses(codec, static types => types.Register(200, ShapeJson.Default.HiddenListOfRecordString));
+            Refuses(codec, list, "HiddenList._lines", contract: null);
+            Refuses(codec, list, "HiddenList._lines", ShapeJson.Default.HiddenList);
+            Refuses(codec, record, "HiddenListOfRecord._lines", contract: null);
+            Refuses(codec, record, "HiddenListOfRecord._lines", ShapeJson.Default.HiddenListOfRecordString);
+            Refuses(codec, new List<WithBuilder> { new("a", new("text")) }, "WithBuilder.Text", contract: null);
+            Refuses(codec, new InvalidOperationException("no stock"), nameof(InvalidOperationException), contract: null);
+            Refuses(codec, stream, nameof(MemoryStream), contract: null);
+            Refuses(codec, new ClaimsIdentity([new Claim("name", "ann")]), member: "", contract: null); // it has a cycle
+            Refuses(codec, new WithToken("a", source.Token), "WithToken", contract: null);
         }
 
-        static void Refuses(IMessageCodec codec, Action<MessageTypeRegistry> register)
+        static void Refuses<T>(IMessageCodec codec, T value, string member, JsonTypeInfo<T>? contract)
         {
-            var message = Assert.Throws<MessageTypeException>(() => register(new MessageTypeRegistry { DefaultCodec = codec })).Message;
-            Assert.Contains("Lines returns the field _lines", message, StringComparison.Ordinal);
-            Assert.Contains("[JsonIgnore]", message, StringComparison.Ordinal);
+            var types = new MessageTypeRegistry { DefaultCodec = codec };
+            if (contract is not null)
+            {
+                types.Register(200, contract);
+            }
+
+            Assert.Contains(member, Assert.Throws<PayloadException>(() => types.EncodeValue(value)).Message, StringComparison.Ordinal);
         }
     }
 

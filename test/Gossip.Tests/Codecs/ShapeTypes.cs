@@ -122,11 +122,6 @@ internal sealed record WithDelegate(Action Callback);
 
 internal sealed record WithBuilder(string Name, StringBuilder Text);
 
-internal sealed class OwnError : Exception
-{
-    public int Number { get; set; }
-}
-
 internal sealed record WithToken(string Name, CancellationToken Token);
 
 internal sealed class WithoutConstructor

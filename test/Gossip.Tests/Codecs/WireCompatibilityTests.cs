@@ -17,7 +17,7 @@ public sealed class WireCompatibilityTests
         Same("Everything", Everything.Sample());
         Same("Small", new Small(7) { Extra = "x" });
         Same("Renamed", new Renamed { Name = "n", Rare = "r", Secret = "s" });
-        Same("Object", new Dictionary<string, object?> { ["a"] = 1, ["b"] = new object?[] { 1.5, null, "x", true, new byte[] { 1 } } });
+        Same("Object", new Dictionary<string, object?> { ["a"] = 1L, ["b"] = new object?[] { 1.5, null, "x", true, new byte[] { 1 } } });
         Same("Json", new Dictionary<string, JsonElement> { ["j"] = JsonElement.Parse("""{"a":[1,-1,1.5,"x",null,{}]}""") });
         Same("SetByConstructor", new SetByConstructor("cat", 3));
         Same("SetByOneOfTwoConstructors", new SetByOneOfTwoConstructors("cat", 3));
@@ -41,8 +41,6 @@ public sealed class WireCompatibilityTests
     {
         foreach (var codec in Codecs)
         {
-            Assert.Equal(new Job("resize", default), Read<Job>("Job", codec));
-            Assert.Equal(new OwnedJob("resize", new NodeInstance(default, 5)), Read<OwnedJob>("OwnedJob", codec));
             Assert.Equal(new Facts("zone", default), Read<Facts>("Facts", codec));
             Assert.Equal(new Place("here", Vector3.Zero), Read<Place>("Place", codec));
             Assert.Null(Read<PublicFields>("PublicFields", codec).Name);

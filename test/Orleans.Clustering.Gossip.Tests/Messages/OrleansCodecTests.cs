@@ -99,7 +99,7 @@ public sealed class OrleansCodecTests
             () => _silo.Encode(new Plain<Payment>(Payment.Sample)),
         ];
 
-        Assert.All(calls, static call => Assert.Matches(@"Payment\.(_amount|Note) has \[Id\]", Assert.Throws<PayloadException>(call).Message));
+        Assert.All(calls, static call => Assert.Matches(@"Payment\.(_amount|Note) would not return equal", Assert.Throws<PayloadException>(call).Message));
     }
 
     [Fact]

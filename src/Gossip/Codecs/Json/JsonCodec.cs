@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Codecs;
@@ -9,6 +10,8 @@ namespace Gossip;
 /// <summary>Writes objects as JSON, using the contract (<see cref="JsonTypeInfo{T}"/>) that their type was registered with.</summary>
 public sealed class JsonCodec : IMessageCodec, IContractCodec
 {
+    private readonly ConditionalWeakTable<JsonSerializerOptions, JsonContracts> _contracts = [];
+
     private JsonCodec()
     {
     }
@@ -23,16 +26,17 @@ public sealed class JsonCodec : IMessageCodec, IContractCodec
     public string Name => "json";
 
     /// <inheritdoc/>
-    public void Check<T>(JsonTypeInfo<T>? contract) => ((IContractCodec)this).CreateCheck(contract).Check(typeof(T));
-
-    ContractCheck IContractCodec.CreateCheck<T>(JsonTypeInfo<T>? contract) =>
-        new(
-            GetRequiredContract(contract).Options.GetTypeInfo,
-            static _ => false,
-            static info => JsonSerializer.Deserialize(info.Kind == JsonTypeInfoKind.Dictionary ? "{}"u8 : "[]"u8, info));
+    public void Check<T>(JsonTypeInfo<T>? contract) => ContractsOf(GetRequiredContract(contract)).ThrowIfRefused(typeof(T));
 
     /// <inheritdoc/>
-    public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract)
+    public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) =>
+        ReadBack.Encode(this, output, value, GetRequiredContract(contract));
+
+    CodecContracts IContractCodec.ContractsOf(JsonTypeInfo? root) => ContractsOf(root ?? throw new PayloadException(PayloadContracts.NeedsReflection));
+
+    T IContractCodec.Read<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract, FormOptions options) => Decode(encoded, contract);
+
+    void IContractCodec.Write<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, FormOptions options)
     {
         try
         {
@@ -58,6 +62,8 @@ public sealed class JsonCodec : IMessageCodec, IContractCodec
             throw new PayloadException($"The payload does not fit {typeof(T)}: {UntrustedText.Clean(e.Message)}", UntrustedText.SafeOrNull(e));
         }
     }
+
+    private JsonContracts ContractsOf(JsonTypeInfo root) => _contracts.GetValue(root.Options, _ => new(root));
 
     private static JsonTypeInfo<T> GetRequiredContract<T>(JsonTypeInfo<T>? contract) => PayloadContracts.Complete(contract
         ?? throw new PayloadException($"{typeof(T)} has no contract. Register it with a JsonTypeInfo<{typeof(T).Name}>."));

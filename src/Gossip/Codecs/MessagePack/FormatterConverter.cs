@@ -6,30 +6,22 @@ namespace Gossip.Codecs;
 
 /// <summary>Adapts a MessagePack-CSharp formatter to this codec's converter API.</summary>
 /// <param name="formatter">The formatter.</param>
-/// <param name="options">The options to pass to the formatter.</param>
-/// <param name="mapFallback">
-/// A fallback converter that reads an object from a map of property names, because nodes of version 0.1 write all objects as maps. Null unless the formatter
-/// writes the type as an array.
-/// </param>
-/// <param name="losslessTypes">The runtime types that the formatter writes without losing members. Null to accept all types.</param>
-internal sealed class FormatterConverter<T>(
-    IMessagePackFormatter<T> formatter, MessagePackSerializerOptions options, Lazy<MessagePackConverter>? mapFallback, Type[]? losslessTypes)
+/// <param name="contracts">Has the options for the formatter.</param>
+/// <param name="treatment">Whether the library or the application has written the formatter.</param>
+/// <param name="writesArray">Whether the type has integer keys. A map is then a value from before it had its attributes.</param>
+internal sealed class FormatterConverter<T>(IMessagePackFormatter<T> formatter, MessagePackContracts contracts, Treatment treatment, bool writesArray)
     : MessagePackConverter<T>
 {
-    public override void Write(ref MessagePackWriter writer, T value)
-    {
-        if (losslessTypes is not null && Array.IndexOf(losslessTypes, value!.GetType()) < 0)
-        {
-            throw AnnotatedType.CreateDerivedTypeException(typeof(T), value.GetType());
-        }
+    internal override Treatment Treatment => treatment;
 
-        formatter.Serialize(ref writer.Inner, value, options);
-    }
+    private ObjectConverter ByName => field ??= new(contracts.ContractOf(typeof(T)), contracts);
+
+    public override void Write(ref MessagePackWriter writer, T value) => formatter.Serialize(ref writer.Inner, value, contracts.SerializerOptions);
 
     public override T Read(ref MessagePackReader reader) =>
-        mapFallback is not null && reader.NextType == MessagePackType.Map
-            ? (T)mapFallback.Value.ReadObject(ref reader)
-            : formatter.Deserialize(ref reader.Inner, options);
+        writesArray && reader.NextType == MessagePackType.Map
+            ? (T)ByName.ReadObject(ref reader)
+            : formatter.Deserialize(ref reader.Inner, contracts.SerializerOptions);
 }
 
 /// <summary>

@@ -13,6 +13,8 @@ internal sealed class JsonElementConverter : MessagePackConverter
 {
     internal override Type Type => typeof(JsonElement);
 
+    internal override Treatment Treatment => Treatment.Untyped;
+
     internal override bool AcceptsNil => true;
 
     internal override void WriteObject(ref MessagePackWriter writer, object value) => Write(ref writer, (JsonElement)value);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using MessagePack;
@@ -15,7 +14,7 @@ namespace Gossip.Codecs;
 /// (<see cref="JsonTypeInfo"/>) describe them. Source-generated contracts need no reflection, so they survive trimming. This class is also MessagePack-CSharp's
 /// resolver, so that all these kinds of types can be nested in each other.
 /// </summary>
-internal sealed class MessagePackContracts : IFormatterResolver
+internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
 {
     private readonly JsonSerializerOptions? _jsonOptions;
     private readonly IReadOnlyDictionary<Type, MessagePackConverter> _customConverters;
@@ -24,7 +23,7 @@ internal sealed class MessagePackContracts : IFormatterResolver
     private readonly ConcurrentDictionary<Type, MessagePackConverter> _converters = new();
     private readonly ConcurrentDictionary<Type, MessagePackSlot> _roots = new();
     private readonly ConcurrentDictionary<Type, object> _formatters = new();
-    private readonly int _maxDepth;
+    private volatile bool _usesFormatters;
 
     /// <summary>Creates the contracts for one set of JSON options.</summary>
     /// <param name="jsonOptions">The options that supply the JSON contracts; null for types that need no contract.</param>
@@ -40,7 +39,7 @@ internal sealed class MessagePackContracts : IFormatterResolver
         _jsonOptions = jsonOptions is null ? null : PayloadContracts.Complete(jsonOptions);
         _customConverters = customConverters;
         _resolver = serializerOptions?.Resolver;
-        _maxDepth = maxDepth;
+        MaxDepth = maxDepth;
         _userSerializerOptions = serializerOptions;
     }
 
@@ -50,15 +49,41 @@ internal sealed class MessagePackContracts : IFormatterResolver
     public MessagePackSerializerOptions SerializerOptions =>
         field ??= (_userSerializerOptions ?? new MessagePackSerializerOptions(this)).WithResolver(this).WithSecurity(Security);
 
-    private MessagePackSecurity Security => field ??= UntrustedPayloads.GetSecurity(_userSerializerOptions, _maxDepth);
+    public bool HasUserOptions => _userSerializerOptions is not null;
+
+    public int MaxDepth { get; }
+
+    public override string CodecName => nameof(MessagePackCodec);
+
+    public override bool RestoresScalars => true;
+
+    private MessagePackSecurity Security => field ??= UntrustedPayloads.GetSecurity(_userSerializerOptions, MaxDepth);
 
     /// <summary>Gets a comparer for the keys of one received collection. It withstands keys that an attacker chose for their equal hash codes.</summary>
     /// <remarks>With trimming or native AOT it avoids MessagePack-CSharp's comparers, whose reflection would cause warnings in every user's build.</remarks>
     public IEqualityComparer<T> KeyComparer<T>() => FormatterSupport.IsAvailable ? Security.GetEqualityComparer<T>() : CollisionGuard<T>.Create();
 
-    /// <summary>Gets the JSON contract of a type.</summary>
-    public JsonTypeInfo ContractOf(Type type) =>
-        _jsonOptions?.GetTypeInfo(type) ?? throw new PayloadException($"{type} has no contract. Register it with a JsonTypeInfo<{type.Name}>.");
+    public override JsonTypeInfo ContractOf(Type type) => _jsonOptions?.GetTypeInfo(type) ?? throw new PayloadException(
+        JsonSerializer.IsReflectionEnabledByDefault
+            ? $"{type} has no contract. Register it with a JsonTypeInfo<{type.Name}>."
+            : PayloadContracts.NeedsReflection);
+
+    public override Treatment TreatmentOf(Type type) => GetConverter(type) switch
+    {
+        JsonValueConverter => TreatmentOf(ContractOf(type)),
+        var converter => converter.Treatment,
+    };
+
+    public override object? Read(Type type, ReadOnlyMemory<byte> encoded, FormOptions options) => GetRootSlot(type).ReadPayload<object>(encoded, options);
+
+    public override void ReadEmpty(JsonTypeInfo collection)
+    {
+        byte[] empty = [collection.Kind == JsonTypeInfoKind.Dictionary ? MessagePackCode.MinFixMap : MessagePackCode.MinFixArray];
+        var reader = new MessagePackReader(new MessagePack.MessagePackReader(empty), MaxDepth);
+        GetConverter(collection.Type).ReadObject(ref reader);
+    }
+
+    public override bool MayHaveChangedText(ReadOnlySpan<byte> written) => _usesFormatters && written.IndexOf("\uFFFD"u8) >= 0;
 
     public MessagePackSlot GetRootSlot(Type type) =>
         _roots.TryGetValue(type, out var root) ? root : _roots.GetOrAdd(type, static (type, contracts) => new MessagePackSlot(contracts, type), this);
@@ -67,16 +92,11 @@ internal sealed class MessagePackContracts : IFormatterResolver
     public MessagePackConverter GetConverter(Type type) =>
         _converters.TryGetValue(type, out var converter) ? converter : _converters.GetOrAdd(type, static (type, contracts) => contracts.Build(type), this);
 
-    /// <summary>Creates the check that refuses a type whose objects can be written but not read back.</summary>
-    public ContractCheck CreateCheck() => new(ContractOf, candidate => !GetConverter(candidate).FollowsContract, ReadEmpty);
-
     public IMessagePackFormatter<T> GetFormatter<T>() =>
         (IMessagePackFormatter<T>)_formatters.GetOrAdd(
-            typeof(T), static (type, contracts) => new ContractFormatter<T>(contracts.GetRootSlot(type), contracts._maxDepth), this);
+            typeof(T), static (type, contracts) => new ContractFormatter<T>(contracts.GetRootSlot(type), contracts.MaxDepth), this);
 
-    public static PayloadException Unsupported(Type type, string reason, Exception? inner = null) => new(
-        $"{type} cannot be written as MessagePack: {reason}. "
-        + "Add a MessagePackConverter for it to the MessagePackCodec, or register the message with JsonCodec.Default.", inner);
+    public static PayloadException Unsupported(Type type, string reason, Exception? inner = null) => new($"MessagePack cannot hold {type}: {reason}.", inner);
 
     /// <summary>Whether the type has MessagePack-CSharp attributes.</summary>
     public static bool IsAnnotated(Type type) =>
@@ -93,7 +113,9 @@ internal sealed class MessagePackContracts : IFormatterResolver
 
         if (type.IsEnum)
         {
-            return new EnumConverter(type);
+            var converters = (_jsonOptions?.Converters ?? []).Where(each => each.CanConvert(type)).Select(static each => each.GetType());
+            return new EnumConverter(
+                type, converters.Append(MemberMarks.JsonConverter(type)).Append(MemberMarks.OtherConverter(type)).Any(MemberMarks.NamesEnums));
         }
 
         if (type == typeof(JsonElement))
@@ -116,15 +138,9 @@ internal sealed class MessagePackContracts : IFormatterResolver
         }
     }
 
-    private void ReadEmpty(JsonTypeInfo info)
-    {
-        byte[] empty = [info.Kind == JsonTypeInfoKind.Dictionary ? MessagePackCode.MinFixMap : MessagePackCode.MinFixArray];
-        var reader = new MessagePackReader(new MessagePack.MessagePackReader(empty), _maxDepth);
-        GetConverter(info.Type).ReadObject(ref reader);
-    }
-
     private MessagePackConverter Build(JsonTypeInfo info) => info.Kind switch
     {
+        _ when PayloadContracts.IsUnion(info) => new JsonValueConverter(info),
         JsonTypeInfoKind.Object when info.PolymorphismOptions is not null => new PolymorphicConverter(info, this),
         JsonTypeInfoKind.Object => new ObjectConverter(info, this),
         JsonTypeInfoKind.Enumerable => SequenceConverterFactory.For(info.ElementType!).CreateConverter(info, new MessagePackSlot(this, info.ElementType!)),
@@ -173,24 +189,15 @@ internal sealed class MessagePackContracts : IFormatterResolver
             return null;
         }
 
-        Type[]? losslessTypes = null;
-        if (AnnotatedType.IsGenerated(formatter, type))
+        var isGenerated = AnnotatedType.IsGenerated(formatter, type);
+        if (isGenerated && IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type))
         {
-            if (IsAnnotated(type) && AnnotatedType.NeedsPrivateAccess(type))
-            {
-                formatter = StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!;
-            }
-
-            losslessTypes = AnnotatedType.GetLosslessTypes(type);
+            formatter = StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!;
         }
 
-        var mapFallback = HasIntegerKeys(type) ? new Lazy<MessagePackConverter>(() => new ObjectConverter(ContractOf(type), this)) : null;
+        _usesFormatters = true;
+        var treatment = isGenerated || type.IsGenericType || type.IsArray ? Treatment.ByAttributes : Treatment.Converted;
         return (MessagePackConverter)Activator.CreateInstance(
-            typeof(FormatterConverter<>).MakeGenericType(type), formatter, SerializerOptions, mapFallback, losslessTypes)!;
+            typeof(FormatterConverter<>).MakeGenericType(type), formatter, this, treatment, AnnotatedType.HasIntegerKeys(type))!;
     }
-
-    /// <summary>Whether the type's members have integer keys, in which case MessagePack-CSharp writes it as an array.</summary>
-    [UnconditionalSuppressMessage(
-        "Trimming", "IL2070", Justification = "Looks only for members that the formatters find by reflection, too.")]
-    private static bool HasIntegerKeys(Type type) => type.GetMembers().Any(static member => member.GetCustomAttribute<KeyAttribute>()?.IntKey is not null);
 }

@@ -1,3 +1,5 @@
+using Gossip.Codecs;
+
 namespace Gossip;
 
 /// <summary>Converts the values of one type to and from MessagePack. Derive from <see cref="MessagePackConverter{T}"/>.</summary>
@@ -14,8 +16,7 @@ public abstract class MessagePackConverter
     /// </summary>
     internal virtual bool AcceptsNil => false;
 
-    /// <summary>Whether the converter writes the members of the type's JSON contract.</summary>
-    internal virtual bool FollowsContract => false;
+    internal virtual Treatment Treatment => Treatment.ByContract;
 
     /// <summary>Writes a value that is not null.</summary>
     internal abstract void WriteObject(ref MessagePackWriter writer, object value);
@@ -32,6 +33,8 @@ public abstract class MessagePackConverter
 public abstract class MessagePackConverter<T> : MessagePackConverter
 {
     internal sealed override Type Type => typeof(T);
+
+    internal override Treatment Treatment => Treatment.Converted;
 
     /// <summary>Writes a value. Write exactly one MessagePack value, which can be an array or a map.</summary>
     /// <param name="writer">The writer.</param>

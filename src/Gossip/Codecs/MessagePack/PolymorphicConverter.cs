@@ -31,8 +31,6 @@ internal sealed class PolymorphicConverter : MessagePackConverter
 
     internal override Type Type { get; }
 
-    internal override bool FollowsContract => true;
-
     internal override void WriteObject(ref MessagePackWriter writer, object value) =>
         _byType.GetValueOrDefault(value.GetType(), _base).WriteObject(ref writer, value);
 

@@ -18,7 +18,11 @@ internal static class Scalars
     /// </summary>
     private const int MaxTextLength = 1024;
 
+    /// <summary>The same for a <see cref="BigInteger"/>. It holds 65 536 bits.</summary>
+    private const int MaxDigits = 20_000;
+
     private const int GuidLength = 36; // with hyphens
+    private const int DecimalLength = 31; // 29 digits, a sign and a point
 
     private static readonly FrozenDictionary<Type, MessagePackConverter> All = CreateConverters().ToFrozenDictionary(static converter => converter.Type);
 
@@ -48,7 +52,7 @@ internal static class Scalars
         Of<DateOnly>(static (ref writer, value) => writer.WriteInteger(value.DayNumber), ReadDate),
         Of<TimeOnly>(static (ref writer, value) => writer.WriteInteger(value.Ticks), ReadTime),
         Of<Guid>(WriteGuid, ReadGuid),
-        Of<decimal>(static (ref writer, value) => writer.WriteString(value.ToString(CultureInfo.InvariantCulture)), ReadDecimal),
+        Of<decimal>(WriteDecimal, ReadDecimal),
         CreateDecimalConverter<Decimal32>(),
         CreateDecimalConverter<Decimal64>(),
         CreateDecimalConverter<Decimal128>(),
@@ -59,7 +63,7 @@ internal static class Scalars
         CreateTextConverter(IPNetwork.Parse),
         CreateTextConverter(static text => Int128.Parse(text, CultureInfo.InvariantCulture)),
         CreateTextConverter(static text => UInt128.Parse(text, CultureInfo.InvariantCulture)),
-        CreateTextConverter(static text => BigInteger.Parse(text, CultureInfo.InvariantCulture)),
+        Of<BigInteger>(WriteBigInteger, CreateTextConverter(static text => BigInteger.Parse(text, CultureInfo.InvariantCulture), MaxDigits).Read),
         CreateTextConverter(NodeId.ParseOrNone),
     ];
 
@@ -79,21 +83,15 @@ internal static class Scalars
     }
 
     /// <summary>Creates the converter of a type that is written as text.</summary>
-    private static ScalarConverter<T> CreateTextConverter<T>(Func<string, T> parse)
+    private static ScalarConverter<T> CreateTextConverter<T>(Func<string, T> parse, int maxLength = MaxTextLength)
         where T : notnull => Of(
             static (ref MessagePackWriter writer, T value) => writer.WriteString(string.Create(CultureInfo.InvariantCulture, $"{value}")),
             (ref MessagePackReader reader) =>
             {
-                if (typeof(T) == typeof(NodeId) && reader.NextType == MessagePackType.Map)
-                {
-                    reader.Skip(); // nodes of version 0.1 write a NodeId as a map that does not contain the id's value, so there is nothing to read
-                    return default!;
-                }
-
                 var text = reader.ReadString();
                 try
                 {
-                    return text.Length <= MaxTextLength ? parse(text) : throw reader.Error($"the text is too long for {typeof(T)}");
+                    return text.Length <= maxLength ? parse(text) : throw reader.Error($"the text is too long for {typeof(T)}");
                 }
                 catch (Exception e) when (e is FormatException or ArgumentException or OverflowException)
                 {
@@ -102,6 +100,13 @@ internal static class Scalars
             });
 
     private static ScalarConverter<T> Of<T>(ScalarWriter<T> write, ScalarReader<T> read) => new(write, read);
+
+    private static void WriteBigInteger(ref MessagePackWriter writer, BigInteger value)
+    {
+        var text = value.ToString(CultureInfo.InvariantCulture);
+        var limit = writer.Options.HasFlag(FormOptions.HasOrleansForm) ? MaxTextLength : MaxDigits;
+        writer.WriteString(text.Length <= limit ? text : throw new PayloadException($"A BigInteger has more than {limit} digits. Use its bytes instead."));
+    }
 
     /// <summary>Writes the local time as if it were UTC, and its offset in minutes, so that both are kept.</summary>
     private static void WriteDateTimeOffset(ref MessagePackWriter writer, DateTimeOffset value)
@@ -164,6 +169,13 @@ internal static class Scalars
             : throw reader.Error("the text is not a UUID with hyphens");
     }
 
+    private static void WriteDecimal(ref MessagePackWriter writer, decimal value)
+    {
+        Span<byte> text = stackalloc byte[DecimalLength];
+        _ = value.TryFormat(text, out var length, format: default, CultureInfo.InvariantCulture);
+        writer.WriteUtf8(text[..length]);
+    }
+
     private static decimal ReadDecimal(ref MessagePackReader reader)
     {
         if (reader.NextType == MessagePackType.Integer)
@@ -171,7 +183,7 @@ internal static class Scalars
             return (decimal)reader.ReadInteger<Int128>();
         }
 
-        return reader.ReadString() is { Length: <= MaxTextLength } text
+        return reader.ReadUtf8() is { Length: <= MaxTextLength } text
             && decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
             ? value
             : throw reader.Error("the text is not a decimal number");
@@ -188,6 +200,8 @@ internal delegate T ScalarReader<out T>(ref MessagePackReader reader);
 /// <summary>Converts a type to and from a single MessagePack value.</summary>
 internal sealed class ScalarConverter<T>(ScalarWriter<T> write, ScalarReader<T> read) : MessagePackConverter<T>
 {
+    internal override Treatment Treatment => Treatment.Scalar;
+
     public override void Write(ref MessagePackWriter writer, T value) => write(ref writer, value);
 
     public override T Read(ref MessagePackReader reader) => read(ref reader);

@@ -55,20 +55,21 @@ internal sealed class SequenceConverterFactory<T> : SequenceConverterFactory
     public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) =>
         new SequenceConverter<T>(info.Type, element, Builder(info, element));
 
-    private static Func<List<T>, object> Builder(JsonTypeInfo info, MessagePackSlot element)
+    private static Func<List<T>, FormOptions, object> Builder(JsonTypeInfo info, MessagePackSlot element)
     {
         var type = info.Type;
         return info switch
         {
-            _ when type == typeof(T[]) => static values => values.ToArray(),
-            _ when type.IsAssignableFrom(typeof(List<T>)) => static values => values,
-            _ when type.IsAssignableFrom(typeof(HashSet<T>)) => values => new HashSet<T>(values, element.Comparer<T>()),
-            _ when type == typeof(ImmutableArray<T>) => static values => ImmutableArray.CreateRange(values),
-            _ when type.IsAssignableFrom(typeof(ImmutableList<T>)) => static values => ImmutableList.CreateRange(values),
-            _ when type.IsAssignableFrom(typeof(ImmutableHashSet<T>)) => values => ImmutableHashSet.CreateRange(element.Comparer<T>(), values),
-            _ when type == typeof(Queue<T>) => static values => new Queue<T>(values),
-            { CreateObject: { } create } => values => Fill(type, create(), values),
-            _ => _ => throw MessagePackContracts.Unsupported(type, "it is not a known collection type, and has no public constructor without parameters"),
+            _ when type == typeof(T[]) => static (values, _) => values.ToArray(),
+            _ when type.IsAssignableFrom(typeof(List<T>)) => static (values, _) => values,
+            _ when type.IsAssignableFrom(typeof(HashSet<T>)) => (values, options) => new HashSet<T>(values, element.Comparer<T>(options)),
+            _ when type == typeof(ImmutableArray<T>) => static (values, _) => ImmutableArray.CreateRange(values),
+            _ when type.IsAssignableFrom(typeof(ImmutableList<T>)) => static (values, _) => ImmutableList.CreateRange(values),
+            _ when type.IsAssignableFrom(typeof(ImmutableHashSet<T>)) => (values, options) =>
+                ImmutableHashSet.CreateRange(element.Comparer<T>(options), values),
+            _ when type == typeof(Queue<T>) => static (values, _) => new Queue<T>(values),
+            { CreateObject: { } create } => (values, _) => Fill(type, create(), values),
+            _ => (_, _) => throw MessagePackContracts.Unsupported(type, "it is not a known collection type, and has no public constructor without parameters"),
         };
     }
 

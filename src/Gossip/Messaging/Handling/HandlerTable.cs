@@ -34,13 +34,32 @@ internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types
 
     public HandlerEntry[] Find(int type, MessageVerb verb) => _handlers.TryGetValue(Key(type, verb), out var entries) ? entries : [];
 
-    /// <summary>Finds the handlers of a value's own type and its bases, for a type without handlers. A request gets only the most specific one.</summary>
-    public HandlerEntry[] FindRelated(in MessagePayload payload, MessageVerb verb) =>
-    [
-        .. (payload.Bundle?.EachName() ?? []).Select(name => types.FindByName(name)?.Number ?? 0)
-            .Where(static type => type >= MessageTypeNumber.FirstUser).Distinct()
-            .SelectMany(type => Find(type, verb)).Take(verb == MessageVerb.Request ? 1 : int.MaxValue),
-    ];
+    /// <summary>
+    /// Finds the handlers of a value's own type, and without those the handlers of its bases. A request gets only the most specific one. The type that the
+    /// sender has declared decides only if the value is not of that type, as with a number of its choice.
+    /// </summary>
+    public HandlerEntry[] Find(int declared, MessageVerb verb, in MessagePayload payload)
+    {
+        var found = Find(declared, verb);
+        if (payload.Bundle is not { } bundle || declared < MessageTypeNumber.FirstUser)
+        {
+            return found;
+        }
+
+        var own = NumberOf(TypeCheckingCodec.NameIn(bundle.Names.Span));
+        if (found is not [] && (own == declared || !bundle.EachName().Any(name => NumberOf(name) == declared)))
+        {
+            return found;
+        }
+
+        if (own >= MessageTypeNumber.FirstUser && Find(own, verb) is [_, ..] ofOwnType)
+        {
+            return ofOwnType;
+        }
+
+        var bases = bundle.EachName().Select(NumberOf).Where(static type => type >= MessageTypeNumber.FirstUser).Distinct();
+        return [.. bases.SelectMany(type => Find(type, verb)).Take(verb == MessageVerb.Request ? 1 : int.MaxValue)];
+    }
 
     /// <summary>Adds a handler until the returned registration is disposed.</summary>
     /// <exception cref="MessageTypeException">The type already has a handler of this kind (message or request), and they cannot share it.</exception>
@@ -65,6 +84,8 @@ internal sealed class HandlerTable(HandlerQueue queue, MessageTypeRegistry types
     }
 
     private static int Key(int type, MessageVerb verb) => (type << 1) | (verb == MessageVerb.Request ? 1 : 0);
+
+    private int NumberOf(int name) => types.FindByName(name)?.Number ?? 0;
 
     private bool Remove(HandlerEntry entry, MessageVerb verb)
     {

@@ -46,7 +46,7 @@ internal sealed class MessageHostLink
     public static string? FindMemberWithoutId(Type type)
     {
         ArgumentNullException.ThrowIfNull(type);
-        return OrleansFields.FindWithoutId(type) is { } found ? $"{found.Info.DeclaringType!.Name}.{found.Name}" : null;
+        return ValueLayout.FindWithoutId(type)?.ToString();
     }
 
     /// <summary>Creates a target for one silo, which can be the sender's own.</summary>

@@ -44,7 +44,7 @@ internal sealed class MessageIntake(
     public HandlerEntry? FindInline(in Envelope envelope, MessageBatch? batch)
     {
         var found = handlers.Find(envelope.Type, envelope.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message);
-        if (found is not [{ HasInlineForm: true } handler])
+        if (found is not [{ HasInlineForm: true } handler] || IsOfDerivedType(envelope))
         {
             return null;
         }
@@ -150,7 +150,7 @@ internal sealed class MessageIntake(
             return;
         }
 
-        var receivers = found is [] ? handlers.FindRelated(payload, verb) : found;
+        var receivers = mayHaveRelated ? handlers.Find(envelope.Type, verb, payload) : found;
         if (receivers is [])
         {
             Reject(origin, envelope, Answer.NoHandler(envelope.Type));
@@ -159,6 +159,10 @@ internal sealed class MessageIntake(
 
         Enqueue(origin, envelope, payload, receivers, isLibraryRequest, batch);
     }
+
+    /// <summary>Whether the value's own type is not the one that its sender has declared. That type may have its own handler.</summary>
+    private bool IsOfDerivedType(in Envelope envelope) =>
+        envelope.Codec == (int)BundleFormat.Kind && types.FindByName(BundleFormat.OwnNameOf(envelope.Payload)) is { } own && own.Number != envelope.Type;
 
     private void Enqueue(in MessageOrigin origin, in Envelope envelope, in MessagePayload payload, HandlerEntry[] found, bool isLibrary, MessageBatch? batch)
     {

@@ -82,7 +82,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     private Answer? TryEnqueue(int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, in Arrival arrival)
     {
         var verb = arrival.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
-        var found = messaging.Handlers.Find(type, verb) is [_, ..] exact ? exact : messaging.Handlers.FindRelated(payload, verb);
+        var found = messaging.Handlers.Find(type, verb, payload);
         if (found is not [var handler, ..])
         {
             return Answer.NoHandler(type);

@@ -35,12 +35,6 @@ public sealed class GossipJsonConverter : JsonConverterFactory
     {
         public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
-            if (reader.TokenType == JsonTokenType.StartObject && typeof(T).IsValueType)
-            {
-                reader.Skip(); // version 0.1 of the library writes a node id as an object that lacks the id's value
-                return default;
-            }
-
             return Parse(
                 reader.TokenType == JsonTokenType.String
                     ? reader.GetString()!

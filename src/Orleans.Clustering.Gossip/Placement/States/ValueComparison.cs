@@ -84,7 +84,7 @@ internal sealed class ValueComparison
         }
 
         _types.Add(type);
-        var layout = ValueLayout.Of(type);
+        var layout = MigrationLayout.Of(type);
         if (layout.Core == ValueCore.Equatable)
         {
             return original.Equals(copy);

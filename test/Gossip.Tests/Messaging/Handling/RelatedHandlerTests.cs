@@ -24,18 +24,19 @@ public sealed class RelatedHandlerTests
     private GossipMessaging Receiver => _cluster.Nodes[1].Messages;
 
     [Fact]
-    public async Task Type_that_was_sent_keeps_its_handler_and_others_stand_in()
+    public async Task Own_type_of_the_value_decides_and_its_bases_stand_in()
     {
         using (Hear<Card>())
         {
             Assert.Equal(["Card: Card { Number = 7 }"], await SendAsync<IPayment>(new Card(7)));
             Hear<IPayment>();
-            Assert.Equal(["IPayment: Card { Number = 7 }"], await SendAsync<IPayment>(new Card(7)));
+            Assert.Equal(["Card: Card { Number = 7 }"], await SendAsync<IPayment>(new Card(7)));
             Assert.Equal(["Card: Card { Number = 7 }"], await SendAsync(new Card(7)));
         }
 
         Hear<Payment>();
         Assert.Equal(["IPayment: Card { Number = 7 }", "Payment: Card { Number = 7 }"], await SendAsync(new Card(7)));
+        Assert.Equal(["IPayment: Card { Number = 7 }", "Payment: Card { Number = 7 }"], await SendAsync<Payment>(new Card(7)));
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
 using Gossip.Codecs;
 
 namespace Gossip.Messaging;
@@ -9,7 +11,8 @@ namespace Gossip.Messaging;
 /// Completes a value that Orleans has deserialized with the fields that Orleans does not write. They come from a copy of the value that was read from
 /// MessagePack. That copy has no cycles, so the recursion ends.
 /// </summary>
-internal sealed class MemberFiller
+/// <param name="commonForm">The MessagePack, to fill the members that have got an <c>[Id]</c> since. Empty to fill those that have none.</param>
+internal sealed class MemberFiller(ReadOnlyMemory<byte> commonForm)
 {
     private static readonly Type?[] InsertionOrdered = [typeof(HashSet<>), typeof(Queue<>), typeof(LinkedList<>)];
 
@@ -23,7 +26,7 @@ internal sealed class MemberFiller
         {
             case (null or string or byte[], _) or (_, null):
                 break;
-            case (IEnumerable, _) when IsDefault(value) || IsDefault(copy): // an ImmutableArray without an array cannot be read
+            case (IEnumerable, _) when ValueLayout.IsDefault(value) || ValueLayout.IsDefault(copy): // an ImmutableArray without an array cannot be read
                 break;
             case (IDictionary map, IDictionary copies):
                 FillValues(map, copies);
@@ -48,7 +51,7 @@ internal sealed class MemberFiller
 
     private static bool HasOrderOfCopy(object collection) => collection is IList or ITuple || InsertionOrdered.Contains(DefinitionOf(collection));
 
-    private static bool MayLackFields(Type type) => OrleansFields.Of(type).Length > 0 || Array.Exists(type.GenericTypeArguments, MayLackFields);
+    private static bool MayLackFields(Type type) => ValueLayout.Of(type).IsOrleans || Array.Exists(type.GenericTypeArguments, MayLackFields);
 
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The library itself calls both methods of a HashSet.")]
     private static void Refill(object set, object?[] elements)
@@ -61,36 +64,47 @@ internal sealed class MemberFiller
         }
     }
 
-    private static bool IsOrleansStruct(object? value) => value is ValueType && OrleansFields.Of(value.GetType()).Length > 0;
+    private static bool IsOrleansStruct(object? value) => value is ValueType && ValueLayout.Of(value.GetType()).IsOrleans;
 
-    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "A structure needs no constructor.")]
-    private static bool IsDefault(object? value) =>
-        value is null || (value is ValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType())));
+    /// <summary>Whether two forms disagree on a value, beyond the kind of a time. They then cannot both have had it.</summary>
+    private static bool Disagree(object? own, object? copied) => (own, copied) switch
+    {
+        (DateTime time, DateTime other) => time != other && time.ToUniversalTime() != other,
+        (null, _) or (_, null) => own != copied,
+        _ when ValueLayout.Of(own.GetType()).IsEquatable => !own.Equals(copied),
+        (IEnumerable, IEnumerable) => ValueLayout.ItemsOf(own) is var items && ValueLayout.ItemsOf(copied) is var copies
+            && (items.Count != copies.Count || (own is IList && items.Zip(copies, Disagree).Contains(true))),
+        _ => false,
+    };
 
     private void FillFields(object value, object copy)
     {
-        var fields = OrleansFields.Of(copy.GetType());
-        IsComplete &= fields.Length > 0 || !MayLackFields(copy.GetType()); // such as a KeyValuePair
-        foreach (var (field, _, role) in fields)
+        var layout = ValueLayout.Of(copy.GetType());
+        IsComplete &= layout.IsOrleans || !MayLackFields(layout.Type); // such as a KeyValuePair
+        foreach (var member in layout.IsOrleans ? layout.Members : [])
         {
-            var own = field.GetValue(value);
-            if (role == FieldRole.Carried)
+            var (own, copied) = (member.Get(value), member.Get(copy));
+            if (member.HasId && !(IsInCommonForm(member) && Disagree(own, copied)))
             {
-                Fill(own, field.GetValue(copy));
-                field.SetValue(value, own);
+                Fill(own, copied);
+                member.Field!.SetValue(value, own);
             }
-            else if (role == FieldRole.WithoutId || IsDefault(own)) // otherwise Orleans' activator or hooks have computed it
+            else if (member.HasId || (commonForm.IsEmpty && (member.LacksId || ValueLayout.IsDefault(own)))) // otherwise Orleans' hooks have computed it
             {
-                field.SetValue(value, field.GetValue(copy));
+                member.Field!.SetValue(value, copied);
             }
         }
     }
+
+    private bool IsInCommonForm(ValueMember member) => !member.IsHidden && !member.IsExcluded && member.Type != typeof(object)
+        && commonForm.Span.IndexOf(MessagePackCodec.EncodePlain(member.Info.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? member.Info.Name)) >= 0;
 
     private void FillValues(IDictionary map, IDictionary copies)
     {
         foreach (var key in ElementsOf(map.Keys))
         {
-            IsComplete &= OrleansFields.AreAllCarried(key!.GetType());
+            IsComplete &= ValueLayout.Of(key!.GetType()) is var layout
+                && (!layout.IsOrleans || Array.TrueForAll(layout.Members, static member => member.HasId));
             var own = map[key];
             Fill(own, copies.Contains(key) ? copies[key] : null);
             if (!IsOrleansStruct(own))

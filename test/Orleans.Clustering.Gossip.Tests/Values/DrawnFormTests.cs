@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Gossip;
+using Gossip.Messaging;
 using Gossip.SiloProgram.Values;
 using Gossip.Tests;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,14 +13,18 @@ namespace Orleans.Clustering.Gossip.Tests;
 
 /// <summary>Seeds draw types and values. <c>GOSSIP_FIRST_SEED</c> chooses other ones.</summary>
 [Slow]
-public sealed class DrawnFormTests
+public sealed class DrawnFormTests(StateStorage storage) : IClassFixture<StateStorage>
 {
     private const int Seeds = 400;
 
     private static readonly int FirstSeed = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_FIRST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
+    private static readonly Regex UsualComparers = new(
+        @"(CollisionResistant\w+|\w*EqualityComparer)(`\d)?", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture);
+
     private readonly ValueNode _silo = ValueNode.Silo();
     private readonly ValueNode _worker = ValueNode.Worker();
+    private bool _isRisky;
 
     [Fact]
     public void Message_arrives_as_the_argument_of_a_grain_call()
@@ -50,13 +55,44 @@ public sealed class DrawnFormTests
     [Fact]
     public void Worker_reads_each_value_that_a_silo_has_stored_by_name()
     {
-        // A worker's collections have comparers that resist chosen keys.
-        var comparers = new Regex(@"(CollisionResistant\w+|\w*EqualityComparer)(`\d)?", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture);
-        var results = Play(nameof(ReadOnWorker), text => comparers.Replace(ValueText.AsStored(text), "default"))
-            .FindAll(static result => result.Returned is not null);
+        var results = Play(nameof(ReadOnWorker), WithUsualComparers).FindAll(static result => result.Returned is not null);
 
         AssertNone(results.Where(static result => result.Returned != result.Expected));
         Assert.InRange(results.Count, Seeds / 4, Seeds);
+    }
+
+    /// <summary>The least shares of kept values show that no way refuses all.</summary>
+    [Theory]
+    [InlineData(nameof(StoreOnSilo), 50)]
+    [InlineData(nameof(StoreOnWorker), 20)]
+    [InlineData(nameof(SendFromWorker), 20)]
+    [InlineData(nameof(StoreAsJson), 10)]
+    [InlineData(nameof(SaveAsState), 40)]
+    public void Risky_value_returns_equal_or_is_refused(string way, int leastPercent)
+    {
+        _silo.Types.DeclareConverterHarmless<Sku>();
+        _silo.Types.DeclareConverterHarmless<CustomerId>();
+        _isRisky = true;
+
+        var results = Play(way, WithUsualComparers);
+
+        AssertNone(results.Where(static result => result.Returned is { } returned && returned != result.Expected));
+        Assert.InRange(results.Count(static result => result.Returned is not null), Seeds * leastPercent / 100, Seeds - 1);
+    }
+
+    /// <summary>A worker's collections have comparers that resist chosen keys.</summary>
+    private static string WithUsualComparers(string text) => UsualComparers.Replace(ValueText.AsStored(text), "default");
+
+    private static TValue? UnlessRefused<TValue>(Func<TValue> write)
+    {
+        try
+        {
+            return write();
+        }
+        catch (PayloadException)
+        {
+            return default;
+        }
     }
 
     private static void AssertNone(IEnumerable<Result> faults) => Assert.True(!faults.Any(), string.Join('\n', faults.Take(20)));
@@ -68,7 +104,7 @@ public sealed class DrawnFormTests
 
         Result PlaySeed(int seed)
         {
-            var drawn = new ValueDraw(seed).Draw();
+            var drawn = new ValueDraw(seed, _isRisky).Draw();
             var type = $"{ValueText.NameOf(drawn.Value.GetType())} as {drawn.Read.Name}";
             try
             {
@@ -93,17 +129,25 @@ public sealed class DrawnFormTests
     private (object, object?) ReadOnWorker<TWritten, TRead>(TWritten value) =>
         (value!, TryStore(value) is { Kind: PayloadKind.MessagePack } stored ? _worker.Read<TRead>(stored) : null);
 
-    private MessagePayload? TryStore<T>(T value)
+    private (object, object?) StoreOnWorker<TWritten, TRead>(TWritten value) =>
+        (value!, UnlessRefused<MessagePayload?>(() => _worker.Store(value)) is { } stored ? _worker.Read<TWritten>(stored) : null);
+
+    private (object, object?) SendFromWorker<TWritten, TRead>(TWritten value) => (
+        value!,
+        UnlessRefused<MessagePayload?>(() => BundleFormat.Close(_worker.Types.EncodeValue(value).Payload)) is { } sent
+            ? _worker.Receive<TWritten>(sent)
+            : null);
+
+    private (object, object?) StoreAsJson<TWritten, TRead>(TWritten value)
     {
-        try
-        {
-            return _silo.Store(value);
-        }
-        catch (PayloadException)
-        {
-            return null;
-        }
+        _worker.Types.DefaultCodec = global::Gossip.JsonCodec.Default;
+        return StoreOnWorker<TWritten, TRead>(value);
     }
+
+    private (object, object?) SaveAsState<TWritten, TRead>(TWritten value) =>
+        (value!, UnlessRefused(() => storage.Write(value)) is { } stored ? storage.Read<TWritten>(stored) : null);
+
+    private MessagePayload? TryStore<T>(T value) => UnlessRefused<MessagePayload?>(() => _silo.Store(value));
 
     /// <summary>What was returned is null if the write was refused.</summary>
     private sealed record Result(int Seed, string Type, string Expected, string? Returned)

@@ -121,11 +121,11 @@ public sealed class StoredValueTests
     }
 
     [Fact]
-    public void Parsed_JSON_is_refused_with_its_remedy()
+    public void Parsed_JSON_is_stored_and_its_message_is_refused_with_a_remedy()
     {
         var parsed = JsonSerializer.Deserialize<Dictionary<string, object>>("""{ "count": 1 }""")!;
 
-        Assert.Contains("register Dictionary<String, Object>", Assert.Throws<PayloadException>(() => _silo.Store(parsed)).Message, StringComparison.Ordinal);
+        Assert.Equal(1, Assert.IsType<JsonElement>(_silo.Pass(parsed)["count"]).GetInt32());
         Assert.Contains("Register<Dictionary<String, Object>>(", Assert.Throws<PayloadException>(() => _silo.Send(parsed)).Message, StringComparison.Ordinal);
     }
 

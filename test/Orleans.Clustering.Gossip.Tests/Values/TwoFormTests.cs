@@ -86,6 +86,16 @@ public sealed class TwoFormTests
     }
 
     [Fact]
+    public void Member_that_has_got_an_id_since_is_filled_from_the_other_form()
+    {
+        var bundle = StoredBundle.Open(PayloadKind.MessagePack, PayloadOf("without id").Encoded).Bundle!;
+
+        var room = new BundleReader<LaterRoom>(_silo.Orleans!, bundle, () => _plain.Decode<LaterRoom>(bundle.Common)).Read(ValueUse.Stored);
+
+        Assert.Equal((7, "sea", 1234, 2), (room.Renamed, room.Note, room.Code, room.Beds));
+    }
+
+    [Fact]
     public void Message_is_read_by_silos_and_workers()
     {
         var message = BundleFormat.Open(BundleFormat.Kind, PayloadOf("message").Encoded);
@@ -160,4 +170,21 @@ public sealed class TwoFormTests
         public int Code { get; set; }
     }
 #pragma warning restore ORLEANS0004
+
+    /// <summary>The same class in a later release.</summary>
+    [GenerateSerializer]
+    internal sealed class LaterRoom
+    {
+        [Id(0)]
+        public int Renamed { get; set; }
+
+        [Id(2)]
+        public string? Note { get; set; } = "none";
+
+        [Id(1), JsonIgnore]
+        public int Code { get; set; }
+
+        [Id(3)]
+        public int Beds { get; set; } = 2;
+    }
 }

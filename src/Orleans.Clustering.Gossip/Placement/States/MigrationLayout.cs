@@ -19,24 +19,24 @@ internal enum ValueCore
 }
 
 /// <summary>How <see cref="ValueComparison"/> looks into the objects of a type.</summary>
-internal sealed record ValueLayout(FieldInfo[] Fields, ValueCore Core, PropertyInfo[] Comparers)
+internal sealed record MigrationLayout(FieldInfo[] Fields, ValueCore Core, PropertyInfo[] Comparers)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    private static readonly ConcurrentDictionary<Type, ValueLayout> Known = new();
+    private static readonly ConcurrentDictionary<Type, MigrationLayout> Known = new();
 
-    public static ValueLayout Of(Type type) => Known.GetOrAdd(type, Examine);
+    public static MigrationLayout Of(Type type) => Known.GetOrAdd(type, Examine);
 
-    private static ValueLayout Examine(Type type)
+    private static MigrationLayout Examine(Type type)
     {
         if (type.IsEnum)
         {
-            return new ValueLayout([], ValueCore.Equatable, []);
+            return new MigrationLayout([], ValueCore.Equatable, []);
         }
 
         if (type.IsArray)
         {
-            return new ValueLayout([], type.GetElementType()!.IsPrimitive ? ValueCore.Numbers : ValueCore.Collection, []);
+            return new MigrationLayout([], type.GetElementType()!.IsPrimitive ? ValueCore.Numbers : ValueCore.Collection, []);
         }
 
         List<FieldInfo> fields = [];
@@ -48,21 +48,21 @@ internal sealed record ValueLayout(FieldInfo[] Fields, ValueCore Core, PropertyI
 
         if (level == typeof(object) || level == typeof(ValueType))
         {
-            return new ValueLayout([.. fields], ValueCore.None, []);
+            return new MigrationLayout([.. fields], ValueCore.None, []);
         }
 
         if (level != typeof(string) && level.IsAssignableTo(typeof(IEnumerable)))
         {
             var comparers = Array.FindAll(level.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer");
-            return new ValueLayout([.. fields], ValueCore.Collection, comparers);
+            return new MigrationLayout([.. fields], ValueCore.Collection, comparers);
         }
 
         // Pairs and tuples may hold the application's types. Their Equals would trust the Equals of those.
         if (level.IsGenericType)
         {
-            return new ValueLayout([.. fields, .. level.GetFields(Declared)], ValueCore.None, []);
+            return new MigrationLayout([.. fields, .. level.GetFields(Declared)], ValueCore.None, []);
         }
 
-        return new ValueLayout([], level == type ? ValueCore.Equatable : ValueCore.Unknown, []);
+        return new MigrationLayout([], level == type ? ValueCore.Equatable : ValueCore.Unknown, []);
     }
 }

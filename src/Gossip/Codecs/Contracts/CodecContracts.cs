@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Gossip.Codecs;
+
+/// <summary>What a codec does with the types of one set of JSON options. Thread-safe.</summary>
+internal abstract class CodecContracts
+{
+    private readonly ConcurrentDictionary<Type, ContractCheck> _checks = new();
+
+    public ReadBack ReadBack => field ??= new(this);
+
+    /// <summary>The class of the codec, for remedies.</summary>
+    public abstract string CodecName { get; }
+
+    /// <summary>Whether a number or a text keeps its value, whatever a constructor makes of it.</summary>
+    public abstract bool RestoresScalars { get; }
+
+    public ContractCheck CheckOf(Type type) => _checks.GetOrAdd(type, static (type, codec) => new(codec, type), this);
+
+    public void ThrowIfRefused(Type type)
+    {
+        if (CheckOf(type).Refusal is { } refusal)
+        {
+            throw new PayloadException(refusal);
+        }
+    }
+
+    public abstract JsonTypeInfo ContractOf(Type type);
+
+    /// <exception cref="PayloadException">The codec cannot write the type.</exception>
+    public abstract Treatment TreatmentOf(Type type);
+
+    public abstract object? Read(Type type, ReadOnlyMemory<byte> encoded, FormOptions options);
+
+    public abstract void ReadEmpty(JsonTypeInfo collection);
+
+    /// <summary>Whether some bytes have U+FFFD from a writer that puts it in place of half a surrogate pair.</summary>
+    public abstract bool MayHaveChangedText(ReadOnlySpan<byte> written);
+
+    protected static Treatment TreatmentOf(JsonTypeInfo info) =>
+        info.Kind == JsonTypeInfoKind.None && !UserCode.IsLibrary(info.Converter.GetType()) ? Treatment.Converted : Treatment.ByContract;
+}

@@ -1,0 +1,73 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace Gossip.Codecs;
+
+/// <summary>Says how a value can be written by name.</summary>
+internal static class Remedies
+{
+    /// <summary>Whether a type seems to be source code of the application. A package names its maker, and a project by default only itself.</summary>
+    public static bool IsEditable(Type type)
+    {
+        var maker = MakerOf(type.Assembly);
+        var isOwn = maker is null || maker == type.Assembly.GetName().Name || maker == MakerOf(Assembly.GetEntryAssembly());
+        return isOwn && !UserCode.IsLibrary(type) && !IsProtobuf(type);
+    }
+
+    /// <summary>Adds remedies to a cause: an edit of the type if that is possible, and a registration if the type is not next to the written one.</summary>
+    public static string For(Type type, Type? root, string cause, string? edit)
+    {
+        var (name, number) = root is null ? ("T", "number") : (TypeNames.InSource(root), NumberOf(root));
+        var registration = type switch
+        {
+            _ when IsProtobuf(root ?? type) => $"Call MessageTypes.RegisterProtobuf<{name}>({number}) of the package Orleans.Gossip.Protobuf.",
+            { Namespace: "Microsoft.FSharp.Collections" } => $"Call MessageTypes.Register<{name}>({number}, JsonCodec.Default).",
+            _ => $"Use another type, or give JsonSerializerOptions a TypeInfoResolver and a converter for {TypeNames.InSource(type)}, "
+                + $"and call MessageTypes.Register({number}, jsonOptions.GetTypeInfo<{name}>(), JsonCodec.Default).",
+        };
+        if (edit is null || !IsEditable(type))
+        {
+            return $"{cause} {registration}";
+        }
+
+        return type.Assembly == (root ?? type).Assembly ? $"{cause} {edit}" : $"{cause} {edit} {registration}";
+    }
+
+    public static string For(Difference difference, Type root, string codec)
+    {
+        var cause = difference.Describe(root);
+        var accept = $"If that does not matter, call MessageTypes.Register<{TypeNames.InSource(root)}>({NumberOf(root)}, {codec}.Default).";
+        var owner = difference.Foreign ?? difference.Member?.Info.DeclaringType ?? root;
+        return difference switch
+        {
+            { Foreign: null, Change: Change.Untyped } => $"{cause} Declare it with its own type. {accept}",
+            { Foreign: null, Change: Change.Comparer } => $"{cause} Make it a property whose initializer has that comparer, and use MessagePack. {accept}",
+            { Foreign: null, Change: Change.Class, Written: { } written } when !ValueLayout.Of(written).IsCollection =>
+                $"{cause} List that class on its base, with [JsonDerivedType] or MessagePack's [Union].",
+            { Foreign: null or { Namespace: "System.Text.Json" or "System.Text.Json.Nodes" } } when codec == nameof(MessagePackCodec)
+                && difference.Path.Exists(static member => IsWrittenAsJson(member.Info.DeclaringType!)) =>
+                $"{cause} Let its converter keep it. If a long number was rounded, register {TypeNames.InSource(root)} with JsonCodec.Default.",
+            { Foreign: null } when new[] { difference.Written, owner }.FirstOrDefault(IsOwnCollection) is { } collection => For(
+                collection, root, cause, "Only the items of a collection are written, so let a class have a collection of .NET as a property."),
+            { Member: { IsHidden: true, Info.Name: ['<', ..] } } => For(owner, root, cause, "To keep it, make it a public property."),
+            { Member.IsHidden: true } => For(
+                owner, root, cause, "It is not public. To keep it, mark it with [JsonInclude]. If it may be lost, mark it with [JsonIgnore]."),
+            { Member: { } member } when MemberMarks.IsWithheld(member.Info) => For(
+                owner, root, cause, "Its class has only the listed members. To keep it, add [DataMember]. If it may be lost, add [JsonIgnore]."),
+            _ => For(owner, root, cause,
+                "Let its setter, constructor and converter keep the value that they get. If it may change, mark its field with [NonSerialized]."),
+        };
+    }
+
+    private static bool IsOwnCollection(Type? type) => type is not null && !UserCode.IsLibrary(type) && !type.IsArray && ValueLayout.Of(type).IsCollection;
+
+    private static string NumberOf(Type root) => $"MessageTypeNumber.FromName(\"{TypeNames.Of(root)}\")";
+
+    private static bool IsWrittenAsJson(Type type) => type.IsAssignableTo(typeof(IUnion)) || MemberMarks.JsonConverter(type) is not null;
+
+    private static string? MakerOf(Assembly? assembly) => assembly?.GetCustomAttribute<AssemblyCompanyAttribute>()?.Company;
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only the text of an error depends on it.")]
+    private static bool IsProtobuf(Type type) => type.GetInterface("Google.Protobuf.IMessage") is not null;
+}

@@ -1,0 +1,49 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+
+namespace Gossip.Codecs;
+
+/// <summary>What a type hides from a storage, by converters that may encrypt and by attributes. A form that ignores them would show it.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Members that were removed by trimming are not written.")]
+internal sealed class Secrets
+{
+    private readonly Type _type;
+    private readonly bool _hasConverter;
+    private readonly ValueMember? _withheldWithId;
+
+    public Secrets(ValueLayout layout)
+    {
+        MemberInfo[] all =
+            [layout.Type, .. layout.Type.GetMembers(BindingFlags.Instance | BindingFlags.Public).Where(static member => !MemberMarks.IsExcluded(member))];
+        _type = layout.Type;
+        HasOnlyOtherConverter = all.Any(static member => MemberMarks.MayHide(MemberMarks.OtherConverter(member)) && MemberMarks.JsonConverter(member) is null);
+        _hasConverter = HasOnlyOtherConverter || all.Any(static member => MemberMarks.MayHide(MemberMarks.JsonConverter(member)));
+        _withheldWithId = Array.Find(layout.Members, static member => member.HasId && MemberMarks.IsWithheld(member.Info));
+    }
+
+    /// <summary>Whether the type or a member has a converter of Newtonsoft.Json, and none of System.Text.Json.</summary>
+    public bool HasOnlyOtherConverter { get; }
+
+    /// <summary>Says what an entry would reveal that is written by name, or returns null.</summary>
+    public string? FindByName(IReadOnlySet<Type> harmless) => HasOnlyOtherConverter && !harmless.Contains(_type)
+        ? $"{_type.Name} has a converter of Newtonsoft.Json, which the store does not use. {DeclareHarmless} Otherwise add one of System.Text.Json."
+        : null;
+
+    /// <summary>Says what an entry in Orleans' form would reveal, or returns null.</summary>
+    /// <param name="harmless">The types whose converters hide nothing.</param>
+    /// <param name="isConverted">Whether the JSON options have a converter for the type.</param>
+    public string? FindInOrleansForm(IReadOnlySet<Type> harmless, bool isConverted)
+    {
+        if (_withheldWithId is not null)
+        {
+            return $"{_withheldWithId} is left out of grain storage, but has an [Id], so the store would have it. Remove the [Id], or add [JsonInclude].";
+        }
+
+        return (_hasConverter || isConverted) && !harmless.Contains(_type)
+            ? $"{_type.Name} has a JSON converter, which Orleans' serializer does not use. {DeclareHarmless} Otherwise store that part under a key of its own."
+            : null;
+    }
+
+    private string DeclareHarmless =>
+        $"So the store would have its plain text. If the converter hides nothing, call MessageTypes.DeclareConverterHarmless<{TypeNames.InSource(_type)}>().";
+}

@@ -1,0 +1,146 @@
+using System.Collections.Concurrent;
+using Gossip.Codecs;
+
+namespace Gossip.Messaging;
+
+/// <summary>Writes a value in the first form that keeps it, or refuses it. Thread-safe.</summary>
+internal sealed class FormWriter<T>(TypeFormat<T> format, MessageTypeRegistry types)
+{
+    private readonly ConcurrentDictionary<Type, byte[]> _namesOfDerived = new(concurrencyLevel: 1, capacity: 1);
+    private byte[]? _ownNames;
+
+    private enum Form
+    {
+        /// <summary>By the type's codec.</summary>
+        ByName,
+        Orleans,
+
+        /// <summary>As JSON, which keeps each digit of a number that MessagePack would round.</summary>
+        Json,
+    }
+
+    public MessagePayload Write(T value, PayloadBuffer buffer, ValueUse use)
+    {
+        var plan = format.Plan;
+        (PayloadException? ByName, PayloadException? Orleans) obstacles = default;
+        foreach (var form in FormsFor(plan, use))
+        {
+            buffer.Clear();
+            if (FindObstacle(form, plan, value, buffer, use) is not { } obstacle)
+            {
+                return Finish(form, plan, value, buffer, use);
+            }
+
+            obstacles = form switch { Form.ByName => (obstacle, obstacles.Orleans), Form.Orleans => (obstacles.ByName, obstacle), _ => obstacles };
+        }
+
+        throw obstacles switch
+        {
+            ({ } byName, { } orleans) => new PayloadException($"{orleans.Message} The value needs Orleans' form for this reason: {byName.Message}", orleans),
+            ({ } byName, _) => new PayloadException($"{byName.Message} {(plan.Refusal is null ? "" : format.OrleansRefusal)}".TrimEnd(), byName.InnerException),
+            var (_, orleans) when use == ValueUse.Stored =>
+                new($"{orleans!.Message} The value needs Orleans' form, because only that has all members with an [Id].", orleans),
+            var (_, orleans) when plan.Refusal is null =>
+                new($"{orleans!.Message} To send it by the names of its members, add: {format.RegistrationLine}", orleans),
+            var (_, orleans) => orleans!,
+        };
+    }
+
+    private ReadOnlySpan<Form> FormsFor(TypePlan<T> plan, ValueUse use) => use switch
+    {
+        _ when format.Orleans is null => [Form.ByName, Form.Json],
+        ValueUse.Sent when plan.PrefersOrleans && !plan.IsOpenToAnyClass => [Form.Orleans],
+        ValueUse.Sent when plan.PrefersOrleans => [Form.Orleans, Form.ByName],
+        ValueUse.SentByName => [Form.ByName, Form.Json, Form.Orleans],
+        ValueUse.Stored when plan.HidesMemberWithId => [Form.Orleans],
+        ValueUse.Stored when plan.OrleansKeepsMore => [Form.Orleans, Form.ByName, Form.Json],
+        _ => [Form.ByName, Form.Orleans, Form.Json],
+    };
+
+    /// <summary>Writes a form, and says why it does not keep the value. Returns null if it does.</summary>
+    private PayloadException? FindObstacle(Form form, TypePlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    {
+        try
+        {
+            return form == Form.Orleans
+                ? WriteForOrleans(plan, value, buffer, use)
+                : plan.Refusal ?? FindBypassedConverter(plan) ?? WriteByName(form, plan, value, buffer, use);
+        }
+        catch (PayloadException e) when (!buffer.HasOverflowed)
+        {
+            return e; // a serializer has met a derived object, a cycle or a type that it lacks
+        }
+    }
+
+    private PayloadException? WriteByName(Form form, TypePlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    {
+        if (form == Form.Json && !plan.IsLeftToLibrary)
+        {
+            return new("The application has chosen the format.");
+        }
+
+        if ((form == Form.Json ? JsonCodec.Default : plan.Codec) is not IContractCodec codec)
+        {
+            plan.Codec.Encode(buffer, value, plan.Contract);
+            return null;
+        }
+
+        var isStored = use == ValueUse.Stored;
+        var options = (isStored ? FormOptions.Stored : FormOptions.None)
+            | (isStored && plan.IsLeftToLibrary ? FormOptions.NamesClass : FormOptions.None)
+            | (use != ValueUse.SentByName && format.Orleans is not null ? FormOptions.HasOrleansForm : FormOptions.None)
+            | (plan.IsAlone ? FormOptions.Chosen : FormOptions.None);
+        var contract = plan.ContractFor(use);
+        var readBack = codec.ContractsOf(contract).ReadBack;
+        codec.Write(buffer, value, contract, options);
+        return readBack.FindObstacle(value, buffer.Written, options, isStored ? types.WithHarmlessConverters : null);
+    }
+
+    /// <summary>A message is what a grain call delivers. An entry must also return equal, and reveal nothing.</summary>
+    private PayloadException? WriteForOrleans(TypePlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    {
+        var orleans = format.Orleans!;
+        orleans.Write(buffer, value, namesType: NamesOf(value).Length > 0);
+        return use == ValueUse.Stored ? CheckEntry(plan, value, buffer.Written, orleans) : null;
+    }
+
+    private PayloadException? CheckEntry(TypePlan<T> plan, T value, ReadOnlyMemory<byte> written, TypeCheckingCodec orleans)
+    {
+        var comparison = new CopyComparison(isConverted: static _ => false) { StateOf = static layout => layout.StateForOrleans };
+        var obstacle = ReadBack.FindObstacle(value, typeof(T), () => orleans.DecodeUnchecked<T>(written), comparison, static difference =>
+            difference.Member is { HasId: false } member && difference.Foreign is null
+                ? $"{member} has no [Id], so the store would lose it. Give it an [Id], or mark it with [field: NonSerialized]."
+                : $"{difference.Describe(typeof(T))} Orleans' serializer changes it.");
+        var converters = plan.Contract?.Options.Converters.Where(static converter => MemberMarks.MayHide(converter.GetType())) ?? [];
+        var leaks = comparison.Layouts.Select(
+            layout => layout.Secrets.FindInOrleansForm(types.WithHarmlessConverters, converters.Any(converter => converter.CanConvert(layout.Type))));
+        return obstacle ?? (leaks.OfType<string>().FirstOrDefault() is { } leak ? new(leak) : null);
+    }
+
+    private PayloadException? FindBypassedConverter(TypePlan<T> plan) =>
+        plan.WithBypassedConverters is [_, ..] found && found.Except(types.WithHarmlessConverters).FirstOrDefault() is { } converted
+            ? new($"A property of {converted.Name} has a JSON converter, which MessagePack does not use. "
+                + $"If it encrypts, register {TypeNames.InSource(typeof(T))} with JsonCodec.Default. "
+                + $"Otherwise call MessageTypes.DeclareConverterHarmless<{converted.Name}>().")
+            : null;
+
+    private MessagePayload Finish(Form form, TypePlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    {
+        if (form == Form.Json && use == ValueUse.Stored)
+        {
+            StoredJsonClass.Add(buffer, value!.GetType());
+        }
+
+        // A struct that is written by name gets no names, so that posting it allocates nothing.
+        var hasNames =
+            form == Form.Orleans || (use != ValueUse.Stored && !plan.IsAlone && !typeof(T).IsValueType && !TypeNames.IsOfFramework(value!.GetType()));
+        var names = hasNames ? NamesOf(value) : [];
+        var payload =
+            new MessagePayload(form switch { Form.ByName => plan.Codec.Kind, Form.Orleans => PayloadKind.Orleans, _ => PayloadKind.Json }, buffer.Written);
+        return names.Length == 0 ? payload : new(new PayloadBundle(payload.Copy(), Orleans: default, names));
+    }
+
+    private byte[] NamesOf(T value) => typeof(T).IsValueType || value!.GetType() == typeof(T)
+        ? _ownNames ??= MessageTypeNames.OfValue(typeof(T), typeof(T))
+        : _namesOfDerived.GetOrAdd(value.GetType(), static own => MessageTypeNames.OfValue(own, typeof(T)));
+}

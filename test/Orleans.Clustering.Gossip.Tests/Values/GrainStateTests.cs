@@ -1,0 +1,204 @@
+using System.Collections.ObjectModel;
+using System.Net;
+using Gossip;
+using Gossip.SiloProgram.Values;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Converters;
+using Newtonsoft.Json.Linq;
+using Newtonsoft.Json.Serialization;
+using Shop;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests;
+
+/// <summary>Grain state returns as it was saved, or its write is refused.</summary>
+public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateStorage>
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Defaults_and_hidden_members_return_over_their_initializers(bool hasSettingsOf013)
+    {
+        using var configured = new StateStorage(options =>
+        {
+            if (hasSettingsOf013)
+            {
+                options.JsonSerializerSettings.DefaultValueHandling = DefaultValueHandling.Include;
+                options.JsonSerializerSettings.NullValueHandling = NullValueHandling.Include;
+                options.JsonSerializerSettings.ObjectCreationHandling = ObjectCreationHandling.Replace;
+            }
+        });
+        var state = new WithInitializers<int> { Limit = 0, IsOpen = false, Contact = null, ByName = { ["Ann"] = 1 } }.With(note: null);
+        state.Roles.Clear();
+
+        Assert.Equal(ValueText.Of(state), ValueText.Of(configured.Pass(state)));
+        Assert.Equal(ValueText.Of(new WithInitializers<int>()), ValueText.Of(configured.Pass(new WithInitializers<int>())));
+        Assert.Equal(Payment.Sample, configured.Pass(Payment.Sample));
+        Assert.Equal(new Links(null, null, default), configured.Pass(new Links(null, null, default)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Object_that_initializers_share_is_never_filled(bool isWrittenBy013)
+    {
+        var state = new Profile { Contact = new("ann") };
+        var stored = isWrittenBy013 ? storage.OfOrleans.Serialize(state) : storage.Write(state);
+
+        var read = storage.Read<Profile>(new(stored.ToString().Replace("guest", "admin", StringComparison.Ordinal)));
+
+        Assert.Equal(("ann", "ann", "admin"), (read.Contact.Mail, read.Shown.Mail, Assert.Single(read.Roles)));
+        Assert.Equal(("none", "guest"), (new Profile().Contact.Mail, Assert.Single(new Profile().Roles)));
+    }
+
+    [Fact]
+    public void Collection_without_a_setter_keeps_what_its_constructor_has_arranged()
+    {
+        var state = new Watched();
+        state.Items.Add("tea");
+        state.Lines.Add("milk");
+
+        var read = storage.Pass(state);
+        read.Items.Add("sugar");
+
+        Assert.Equal(["tea", "sugar"], read.Items);
+        Assert.Equal(["milk"], read.Lines);
+        Assert.Equal("sugar", read.Latest);
+    }
+
+    [Fact]
+    public void Values_that_JSON_would_change_return_equal_also_to_the_settings_of_Orleans()
+    {
+        object[] simple = [7, 7L, 7U, (short)7, (byte)7, 1.10m, 0.5f, 0.5, 'x', "x", Guid.AllBitsSet, TimeSpan.FromDays(1), DayOfWeek.Friday];
+        var state = new Carrying<(object[], Stack<int>, decimal, decimal?)>((simple, new([1, 2, 3]), 50m, 12345678901234567890.10m));
+
+        Assert.Equal(ValueText.Of(state), ValueText.Of(storage.Pass(state)));
+        Assert.Equal(
+            ValueText.Of(state), ValueText.Of(storage.OfOrleans.Deserialize<Carrying<(object[], Stack<int>, decimal, decimal?)>>(storage.Write(state))));
+    }
+
+    [Fact]
+    public void What_Orleans_and_Newtonsoft_convert_is_accepted()
+    {
+        var links = new Links(storage.Grains.GetGrain<IAmbientGrain>(7), IPAddress.Parse("10.0.0.4"), GrainId.Create("a", "b"));
+        var marked = new Marked { At = DateTime.UnixEpoch.AddTicks(1), Password = "hunter2", Json = new() { ["count"] = 1 } };
+
+        Assert.Equal(links, storage.Pass(links));
+        Assert.True(storage.Pass(marked) is { Password: null, Json.Count: 1 } read && read.At == DateTime.UnixEpoch);
+    }
+
+    [Fact]
+    public void Field_behind_a_property_that_encrypts_is_not_written() =>
+        Assert.DoesNotContain("4111", storage.Write(new Wallet { Card = "4111" }).ToString(), StringComparison.Ordinal);
+
+    [Fact]
+    public void State_that_would_change_is_refused_with_its_member_and_remedy()
+    {
+        Dictionary<string, int> anyCase = new(StringComparer.OrdinalIgnoreCase);
+
+        Assert.Matches(@"^WithHidden\._content .* \[Id\]", RefusalOf(new WithHidden<int>(7)));
+        Assert.Matches(@"^Page\.Total .* collection", RefusalOf(new Page<int> { Total = 3 }));
+        Assert.Matches(@"^Carrying\.Value would lose its comparer.* initializer", RefusalOf(new Carrying<Dictionary<string, int>>(anyCase)));
+
+        string RefusalOf<T>(T state) => Assert.Throws<PayloadException>(() => storage.Write(state)).Message;
+    }
+
+    [Fact]
+    public void Plain_state_is_not_read_back_unless_its_text_or_depth_is_at_risk()
+    {
+        Carrying<List<ReadBackTests.Counted>> plain = new([new("tea", 2)]);
+        storage.Write(plain);
+        var before = ReadBackTests.Counted.Created.Value;
+        var deep = Enumerable.Range(0, 100).Aggregate((Ring?)null, static (next, _) => new Ring { Next = next });
+
+        storage.Write(plain);
+
+        Assert.Equal(before, ReadBackTests.Counted.Created.Value);
+        Assert.Throws<PayloadException>(() => storage.Write(new Carrying<string>("ab\U0001F600"[..3])));
+        Assert.Throws<PayloadException>(() => storage.Write(new Dictionary<string, string>(StringComparer.Ordinal) { ["$ref"] = "1" }));
+        Assert.Throws<PayloadException>(() => storage.Write(deep));
+        Assert.True(storage.Pass(Ring.Closed()) is var ring && ring.Next!.Next == ring);
+    }
+
+    [Fact]
+    public void Class_that_Orleans_would_not_read_is_refused_with_its_remedy()
+    {
+        using var strict = new StateStorage(static options => options.AllowAllTypes = false);
+
+        // Orleans allows each type of an assembly that has its name, as this one does.
+        var error = Assert.Throws<PayloadException>(() => strict.Write(new System.Net.Cookie("a", "b")));
+
+        Assert.Contains("[GenerateSerializer]", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Other_providers_and_contracts_of_the_application_stay_as_they_are()
+    {
+        using var chosen = new StateStorage(static options => options.JsonSerializerSettings.ContractResolver = new CamelCasePropertyNamesContractResolver());
+        var state = new WithInitializers<int> { Limit = 0 };
+        storage.Write(state);
+
+        Assert.DoesNotContain("Limit", storage.OfOrleans.Serialize(state).ToString(), StringComparison.Ordinal);
+        Assert.Equal(chosen.OfOrleans.Serialize(state).ToString(), chosen.Write(state).ToString());
+    }
+
+    [GenerateSerializer]
+    internal sealed record Links(IAmbientGrain? Friend, IPAddress? Address, GrainId Owner);
+
+    internal sealed record Contact(string Mail);
+
+    internal sealed class Profile
+    {
+        private static readonly Contact Nobody = new("none");
+        private static readonly List<string> UsualRoles = ["guest"];
+
+        public Contact Shown => Contact;
+
+        public Contact Contact { get; set; } = Nobody;
+
+        public List<string> Roles { get; } = UsualRoles;
+    }
+
+    internal sealed class Watched
+    {
+        private readonly List<string> _content = [];
+
+        public Watched() => Items.CollectionChanged += (_, _) => Latest = Items.LastOrDefault();
+
+        public ObservableCollection<string> Items { get; } = [];
+
+        public List<string> Lines => _content;
+
+        public string? Latest { get; private set; }
+    }
+
+    internal sealed class Marked
+    {
+        [JsonConverter(typeof(UnixDateTimeConverter))]
+        public DateTime At { get; set; }
+
+        [JsonIgnore]
+        public string? Password { get; set; }
+
+        public JObject? Json { get; set; }
+    }
+
+    [GenerateSerializer]
+    internal sealed class Wallet
+    {
+        [Id(0)]
+        private string _number = "";
+
+        [JsonConverter(typeof(OtherReverser))]
+        public string Card { get => _number; set => _number = value; }
+    }
+}
+
+/// <summary>Stands for a converter of Newtonsoft.Json that encrypts.</summary>
+internal sealed class OtherReverser : JsonConverter<string>
+{
+    public override void WriteJson(JsonWriter writer, string? value, JsonSerializer serializer) => writer.WriteValue(string.Concat(value!.Reverse()));
+
+    public override string ReadJson(JsonReader reader, Type objectType, string? existingValue, bool hasExistingValue, JsonSerializer serializer) =>
+        string.Concat(((string)reader.Value!).Reverse());
+}
