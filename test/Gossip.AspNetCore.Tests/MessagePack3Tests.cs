@@ -66,7 +66,7 @@ public sealed partial class MessagePack3Tests
     private static T RoundTrip<T>(MessagePackCodec codec, T value) => codec.Deserialize<T>(codec.Serialize(value));
 
     private static void AssertRefused<T>(MessagePackCodec codec, T value) =>
-        Assert.Contains("would lose its members", Assert.Throws<PayloadException>(() => codec.Serialize(value)).Message, StringComparison.Ordinal);
+        Assert.Contains("which would return as", Assert.Throws<PayloadException>(() => codec.Serialize(value)).Message, StringComparison.Ordinal);
 
     [Union(0, typeof(Circle))]
     public interface IShape;

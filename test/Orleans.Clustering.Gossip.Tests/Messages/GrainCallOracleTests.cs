@@ -116,7 +116,7 @@ public sealed class GrainCallOracleTests
         var result = await silo.Messages.SendAsync(Target.Node(worker.Id), reply, cancellationToken: Token);
 
         Assert.Equal(new Circle("red", 2), reply);
-        Assert.Equal(7L, (await worker.Messages.RequestAsync<int, Carrying<object>>(silo.Id, 7, cancellationToken: Token)).Value);
+        Assert.Equal(7, (await worker.Messages.RequestAsync<int, Carrying<object>>(silo.Id, 7, cancellationToken: Token)).Value);
         Assert.Contains(
             $"options.MessageTypes.Register<Circle>(MessageTypeNumber.FromName(\"{typeof(Circle).FullName}\"), MessagePackCodec.Default);",
             Assert.Single(result.Targets).Error,

@@ -74,7 +74,8 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
         var converter => converter.Treatment,
     };
 
-    public override object? Read(Type type, ReadOnlyMemory<byte> encoded, FormOptions options) => GetRootSlot(type).ReadPayload<object>(encoded, options);
+    public override object? Read(Type type, ReadOnlyMemory<byte> encoded, FormOptions options) =>
+        encoded.Span is [MessagePackCode.Nil] ? null : GetRootSlot(type).ReadPayload<object>(encoded, options);
 
     public override void ReadEmpty(JsonTypeInfo collection)
     {

@@ -41,7 +41,7 @@ internal sealed class ContractShapes(CodecContracts codec)
     private static bool CarriesState(JsonTypeInfo info, ValueLayout layout, Treatment treatment)
     {
         var hasCode = info is not { PolymorphismOptions: null, OnDeserializing: null, OnDeserialized: null } || layout.Secrets.HasOnlyOtherConverter;
-        var hidesFields = layout is { IsEquatable: true, Members: [] };
+        var hidesFields = layout is { IsEquatable: true, State: [] };
         if (info.Kind != JsonTypeInfoKind.Object || PayloadContracts.IsUnion(info) || hasCode || hidesFields)
         {
             return false;

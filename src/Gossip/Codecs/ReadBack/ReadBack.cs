@@ -8,12 +8,12 @@ internal sealed class ReadBack(CodecContracts contracts)
 {
     private readonly PlainValues _plain = new(new ContractShapes(contracts).Examine);
 
-    /// <summary>Writes a value for a caller who has chosen the codec.</summary>
-    public static void Encode<T>(IContractCodec codec, IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract)
+    /// <summary>Writes a value in one form only, as for a caller who has chosen the codec.</summary>
+    public static void Encode<T>(IContractCodec codec, IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, FormOptions options = FormOptions.Chosen)
     {
         using var buffer = PayloadBuffer.Rent();
-        codec.Write(buffer, value, contract, FormOptions.Chosen);
-        if (codec.ContractsOf(contract).ReadBack.FindObstacle(value, buffer.Written, FormOptions.Chosen) is { } obstacle)
+        codec.Write(buffer, value, contract, options);
+        if (codec.ContractsOf(contract).ReadBack.FindObstacle(value, buffer.Written, options) is { } obstacle)
         {
             throw obstacle;
         }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Sending;
@@ -57,6 +58,7 @@ public class FanOutTests
     {
         private string _text = new('x', 500);
 
+        [JsonIgnore]
         internal int Reads { get; private set; }
 
         public string Text
