@@ -66,14 +66,26 @@ internal sealed class GateCall(GateContext gate, IIncomingGrainCallFilter[] filt
         }
     }
 
-    /// <summary>Gets the result after all filters. A filter can answer a request, but a message counts as handled only if its handler has run.</summary>
+    /// <summary>Gets the result after all filters. A filter can answer a request, but a message counts as handled only if its handler has succeeded.</summary>
     public object? GetReply()
     {
         ThrowIfFailed(Response!);
-        return request.HasRun || request.Context.Verb == MessageVerb.Request ? Result : throw NotPassedOn();
+        var isRequest = request.Context.Verb == MessageVerb.Request;
+        if (request.Outcome is null)
+        {
+            return isRequest ? Result : throw NotPassedOn();
+        }
+
+        if (!isRequest || Result is null)
+        {
+            ThrowIfFailed(request.Outcome);
+        }
+
+        return Result;
     }
 
-    private static UnauthorizedAccessException NotPassedOn() => new("A grain call filter of the receiver has not passed the message on to its handler.");
+    private static UnauthorizedAccessException NotPassedOn() =>
+        new("A grain call filter of the receiver has not passed the message on to its handler, or has not waited for it.");
 
     private static void ThrowIfFailed(Response response)
     {

@@ -15,20 +15,20 @@ internal sealed class GateRequest(GateContext gate, FilteredHandler handler, Mes
 
     public required object? Message { get; set; }
 
-    public bool HasRun { get; private set; }
+    /// <summary>How the handler's last run has ended. Null until one has.</summary>
+    public Response? Outcome { get; private set; }
 
     public override async ValueTask<Response> Invoke()
     {
-        HasRun = true;
         FilterDepth.LeaveForHandler();
         try
         {
             var reply = await handler.InvokeAsync(Message, context, cancellationToken).ConfigureAwait(false);
-            return reply is null ? Response.Completed : Response.FromResult(reply);
+            return Outcome = reply is null ? Response.Completed : Response.FromResult(reply);
         }
         catch (Exception e)
         {
-            return Response.FromException(e);
+            return Outcome = Response.FromException(e);
         }
     }
 

@@ -236,6 +236,7 @@ public sealed class GossipConfigurationTests
     [InlineData("Table:DataDir", "Table:DataDirectory")]
     [InlineData("Table:Directory", "Table:DataDirectory")]
     [InlineData("DataDirectory", "Table:DataDirectory")]
+    [InlineData("DataDirectroy", "Table:DataDirectory")]
     [InlineData("Tabel:DataDirectory", "Table:DataDirectory")]
     [InlineData("Storage:DataDirectory", "Table:DataDirectory")]
     [InlineData("Table_DataDirectory", "Table:DataDirectory")]

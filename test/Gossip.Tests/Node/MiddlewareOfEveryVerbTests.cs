@@ -32,6 +32,24 @@ public sealed class MiddlewareOfEveryVerbTests
 
     private static MessagePayload Text { get; } = MessagePayload.FromText("text");
 
+    /// <summary>A grain call filter that tries again is the usual case.</summary>
+    [Fact]
+    public async Task Second_try_does_not_run_a_handler_on_half_a_stream()
+    {
+        await using var cluster = await LocalCluster.StartAsync(2);
+        var (a, b) = (cluster.Nodes.First(), cluster.Nodes.Last());
+        var runs = 0;
+        b.Streams.Handle(Type, (_, _) => ++runs == 1 ? throw new IOException("The disk is busy.") : Task.CompletedTask);
+        b.Messages.Use(async (context, next, token) =>
+        {
+            await Record.ExceptionAsync(() => next(context, token).AsTask());
+            return await next(context, token);
+        });
+
+        Assert.NotNull(await Record.ExceptionAsync(() => Actions["stream"](a, b)));
+        Assert.Equal(1, runs);
+    }
+
     [Theory]
     [MemberData(nameof(Verbs))]
     public async Task Every_kind_of_message_passes_the_middleware_of_both_sides(string verb)

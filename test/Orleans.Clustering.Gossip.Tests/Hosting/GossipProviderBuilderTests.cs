@@ -79,14 +79,28 @@ public sealed class GossipProviderBuilderTests
         Assert.Contains($"{section}:Listener:Port is not an option", Assert.Single(warnings.Lines), StringComparison.Ordinal);
     }
 
-    private static GossipClusteringOptions Read(params (string Key, string Value)[] settings)
+    [Fact]
+    public void Database_may_have_its_own_keys_in_the_section()
+    {
+        (string, string)[] ofDatabase = [($"{Section}:Address", "http://127.0.0.1:1"), ($"{Section}:Password", "p")];
+
+        Assert.Empty(Read(static silo => silo.UseLocalhostClustering().AddGossip(), ofDatabase).Seeds);
+        Assert.Throws<OptionsValidationException>(() => Read(ofDatabase));
+        Assert.Throws<OptionsValidationException>(
+            static () => Read(static silo => silo.UseLocalhostClustering().AddGossip(), ($"{Section}:DataDirectory", "data")));
+    }
+
+    private static GossipClusteringOptions Read(params (string Key, string Value)[] settings) =>
+        Read(static silo => new GossipProviderBuilder().Configure(silo, null, silo.Configuration.GetSection(Section)), settings);
+
+    private static GossipClusteringOptions Read(Action<ISiloBuilder> configure, params (string Key, string Value)[] settings)
     {
         var configuration =
             new ConfigurationBuilder().AddInMemoryCollection(settings.ToDictionary(static item => item.Key, static item => (string?)item.Value)).Build();
         var services = new ServiceCollection();
         services.AddSingleton<IConfiguration>(configuration).AddLogging();
         services.Configure<ClusterOptions>(static options => (options.ClusterId, options.ServiceId) = ("orders", "shop"));
-        new GossipProviderBuilder().Configure(new Builder(services, configuration), null, configuration.GetSection(Section));
+        configure(new Builder(services, configuration));
         using var provider = services.BuildServiceProvider();
         return provider.GetRequiredService<IOptions<GossipClusteringOptions>>().Value;
     }

@@ -133,6 +133,23 @@ public sealed class FilterOracleTests(FilterOracleTests.Silo silo) : IClassFixtu
     }
 
     [Fact]
+    public async Task Failure_that_a_filter_drops_still_reaches_the_sender()
+    {
+        using var handler = silo.Messages.Handle(301, static (_, _) => throw new InvalidOperationException("no tea"));
+        silo.Filter = static async call =>
+        {
+            await Record.ExceptionAsync(call.Invoke);
+            call.Result = null;
+        };
+
+        var result = await silo.Messages.SendAsync(Target.Silos(), 301, MessagePayload.Empty, null, Token);
+        var reply = await DescribeAsync(() => silo.Messages.RequestAsync<DeskQuestion, string>(Target.Silos(), new("throw"), null, Token));
+
+        Assert.Equal(SendOutcome.Failed, Assert.Single(result.Targets).Outcome);
+        Assert.Equal("failed, 1 runs", reply);
+    }
+
+    [Fact]
     public async Task Handlers_inside_a_filter_may_send_in_a_long_chain()
     {
         silo.Filter = static call => call.Invoke();

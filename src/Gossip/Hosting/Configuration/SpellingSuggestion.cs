@@ -16,6 +16,12 @@ internal static class SpellingSuggestion
         return IsNear(actual, known) && (hasFewSlips || isMixedUp || isCutShort);
     }
 
+    /// <summary>Whether a name is too long to equal an option's by chance.</summary>
+    public static bool IsDistinctive(string name) => name.Length >= 12;
+
+    /// <summary>Whether a name is a distinctive one with two wrong letters at most.</summary>
+    public static bool IsSlipOf(string actual, string known) => IsDistinctive(known) && Distance(actual, known) <= 2;
+
     /// <summary>Computes the edit distance (Levenshtein 1966), ignoring case: the number of letters that must be changed, added or removed.</summary>
     public static int Distance(string from, string to)
     {

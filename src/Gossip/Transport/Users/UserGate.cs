@@ -134,7 +134,7 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
     }
 
     [LoggerMessage(130, LogLevel.Warning,
-        "The process at {Address} was refused, because it runs as the user {User}. A node without a key works only with its own user, {OwnUser}, and root. "
+        "The process at {Address} was refused, because it runs as the user {User}. This node has no key, so it serves only root and the user {OwnUser}. "
         + "To connect the two, give both the same Gossip:EncryptionKeys, or run them as one user.")]
     private static partial void LogOtherUser(ILogger logger, IPEndPoint address, uint user, uint ownUser);
 
