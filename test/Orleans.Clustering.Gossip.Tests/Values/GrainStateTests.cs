@@ -66,6 +66,37 @@ public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateS
         Assert.Equal("sugar", read.Latest);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Object_that_its_owner_has_arranged_keeps_what_is_not_stored(bool isWrittenBy013)
+    {
+        var state = new Arranged { Items = { "tea" }, Part = { Count = 3 } };
+
+        var read = storage.Read<Arranged>(isWrittenBy013 ? storage.OfOrleans.Serialize(state) : storage.Write(state));
+        read.Items.Add("sugar");
+
+        Assert.Equal(("sugar", 3), (read.Latest, read.Part.Count));
+        Assert.Same(read, read.Part.Owner);
+    }
+
+    [Fact]
+    public void Structure_that_was_never_set_is_not_written()
+    {
+        using var strict = new StateStorage(static options => options.AllowAllTypes = false);
+
+        Assert.True(strict.Pass(new Unset { Count = 1 }) is { Count: 1, Token: null });
+    }
+
+    [Fact]
+    public void Code_that_runs_in_a_reader_neither_changes_nor_refuses_a_state()
+    {
+        var read = storage.Pass(new Versioned { Name = "tea" });
+
+        Assert.Equal((1, "tea"), (read.Version, read.Display));
+        Assert.Empty(read.Tags!);
+    }
+
     [Fact]
     public void Values_that_JSON_would_change_return_equal_also_to_the_settings_of_Orleans()
     {
@@ -170,6 +201,63 @@ public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateS
         public List<string> Lines => _content;
 
         public string? Latest { get; private set; }
+    }
+
+    internal sealed class Arranged
+    {
+        public Arranged()
+        {
+            Items.CollectionChanged += (_, _) => Latest = Items.LastOrDefault();
+            Part = new() { Owner = this };
+        }
+
+        public ObservableCollection<string> Items { get; set; } = [];
+
+        public OwnedPart Part { get; set; }
+
+        [JsonIgnore]
+        public string? Latest { get; private set; }
+    }
+
+    internal sealed class OwnedPart
+    {
+        [JsonIgnore]
+        public Arranged? Owner { get; set; }
+
+        public int Count { get; set; }
+    }
+
+    internal sealed class Unset
+    {
+        public int Count { get; set; }
+
+        public System.Numerics.Vector3 Position { get; set; }
+
+        public CancellationToken Cancellation { get; set; }
+
+        public JToken? Token { get; set; }
+    }
+
+    internal sealed class Versioned
+    {
+        public int Version { get; private set; }
+
+        public string? Name
+        {
+            get;
+            set
+            {
+                field = value;
+                Version++;
+            }
+        }
+
+        public string? Display { get => field ?? Name; set; }
+
+        public List<string>? Tags { get; set; }
+
+        [System.Runtime.Serialization.OnDeserialized]
+        private void Complete(System.Runtime.Serialization.StreamingContext _) => Tags ??= [];
     }
 
     internal sealed class Marked

@@ -36,6 +36,27 @@ public sealed class ReadBackTests
     }
 
     [Fact]
+    public void Value_whose_constructor_would_fail_in_a_reader_is_refused()
+    {
+        Assert.Throws<PayloadException>(() => _worker.Store(new Carrying<CheckedId>(default)));
+        Assert.Throws<PayloadException>(() => _worker.Store(new OtherParameter("tea")));
+        Assert.Equal(new CheckedId("a"), _worker.Pass(new Carrying<CheckedId>(new("a"))).Value);
+    }
+
+    [Fact]
+    public void Items_without_an_order_are_matched_by_their_content()
+    {
+        var items = Enumerable.Range(0, 2000).Select(static number => new Numbered { Number = number }).ToList();
+        var comparisons = 0;
+        var comparison = new global::Gossip.Codecs.CopyComparison(isConverted: _ => ++comparisons < 0); // asked for each pair that differs
+
+        Assert.Null(comparison.Compare(items.ToHashSet(), items.Select(Copy).Reverse().ToHashSet(), typeof(HashSet<Numbered>)));
+        Assert.InRange(comparisons, 1, 10 * items.Count);
+
+        static Numbered Copy(Numbered item) => new() { Number = item.Number };
+    }
+
+    [Fact]
     public void Plain_value_is_not_read_back_and_another_one_is()
     {
         List<Counted> plain = [new("tea", 2)];
@@ -240,4 +261,22 @@ public sealed class ReadBackTests
 
         public override void Write(Utf8JsonWriter writer, Color value, JsonSerializerOptions options) => writer.WriteNumberValue(value.ToArgb());
     }
+}
+
+internal readonly record struct CheckedId
+{
+    [JsonConstructor]
+    public CheckedId(string value) => Value = value ?? throw new ArgumentNullException(nameof(value));
+
+    public string Value { get; }
+}
+
+internal sealed class OtherParameter(string initial)
+{
+    public string Name { get; set; } = initial ?? throw new ArgumentNullException(nameof(initial));
+}
+
+internal sealed class Numbered
+{
+    public int Number { get; set; }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -13,13 +14,22 @@ namespace Gossip.Codecs;
 /// <param name="plain">The options without this converter.</param>
 internal sealed class UnionConverter(JsonSerializerOptions plain) : JsonConverter<object>
 {
+    /// <summary>A union that was never set is null.</summary>
+    public override bool HandleNull => true;
+
     public override bool CanConvert(Type typeToConvert) => typeToConvert.IsAssignableTo(typeof(IUnion))
         && plain.TryGetTypeInfo(typeToConvert, out var union)
         && union is { Kind: JsonTypeInfoKind.Union, TypeClassifier: null }
         && ObjectCasesOf(union).Count() > 1;
 
-    public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options)
+    public override void Write(Utf8JsonWriter writer, object? value, JsonSerializerOptions options)
     {
+        if (value is null)
+        {
+            writer.WriteNullValue();
+            return;
+        }
+
         var union = plain.GetTypeInfo(value.GetType());
         var (type, content) = union.UnionDeconstructor!(value);
         if (ObjectCasesOf(union).FirstOrDefault(each => each.Type == type) is not { } chosen)
@@ -34,9 +44,15 @@ internal sealed class UnionConverter(JsonSerializerOptions plain) : JsonConverte
         writer.WriteEndObject();
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "A structure needs no constructor.")]
     public override object? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         var union = plain.GetTypeInfo(typeToConvert);
+        if (reader.TokenType == JsonTokenType.Null && !union.UnionCases.Any(static each => each.IsNullable))
+        {
+            return typeToConvert.IsValueType ? RuntimeHelpers.GetUninitializedObject(typeToConvert) : null;
+        }
+
         if (reader.TokenType != JsonTokenType.StartObject)
         {
             return JsonSerializer.Deserialize(ref reader, union);

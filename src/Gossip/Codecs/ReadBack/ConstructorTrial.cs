@@ -15,6 +15,19 @@ internal sealed class ConstructorTrial(ConstructorInfo? constructor, Func<object
 
     public bool HasPassed => _untried is [] && !_hasFailed;
 
+    public static bool RefusesDefaults(ConstructorInfo constructor)
+    {
+        try
+        {
+            constructor.Invoke(new object?[constructor.GetParameters().Length]);
+            return false;
+        }
+        catch (TargetInvocationException)
+        {
+            return true;
+        }
+    }
+
     public bool KeepsArguments(object value)
     {
         foreach (var getter in _untried)

@@ -24,7 +24,8 @@ internal sealed class ContractShapes(CodecContracts codec)
 
         if (!CarriesState(info, layout, treatment))
         {
-            var isCollection = layout.IsCollection && info.Kind != JsonTypeInfoKind.None && UserCode.IsLibrary(type);
+            var isCollection =
+                layout.IsCollection && info.Kind != JsonTypeInfoKind.None && UserCode.IsLibrary(type) && type.Name != typeof(ArraySegment<>).Name;
             return new(layout) { HasOnlyItems = isCollection ? items => HasOnlyItems(items, type) : null };
         }
 
@@ -42,7 +43,7 @@ internal sealed class ContractShapes(CodecContracts codec)
     {
         var hasCode = info is not { PolymorphismOptions: null, OnDeserializing: null, OnDeserialized: null } || layout.Secrets.HasOnlyOtherConverter;
         var hidesFields = layout is { IsEquatable: true, State: [] };
-        if (info.Kind != JsonTypeInfoKind.Object || PayloadContracts.IsUnion(info) || hasCode || hidesFields)
+        if (info.Kind != JsonTypeInfoKind.Object || PayloadContracts.IsUnion(info) || hasCode || hidesFields || HasChecksOrUnknownArguments(info))
         {
             return false;
         }
@@ -50,6 +51,18 @@ internal sealed class ContractShapes(CodecContracts codec)
         var carriers = Array.ConvertAll(layout.State, member => info.Properties.FirstOrDefault(property => Carries(property, member, treatment)));
         var others = info.Properties.Where(property => !carriers.Contains(property) && property.Order != StoredContracts.OrderOfOtherName);
         return !carriers.Contains(null) && others.All(static property => property.Get is null || property.Set is null);
+    }
+
+    /// <summary>Whether a reader's call of the constructor can fail: it has a parameter without a member, or it refuses defaults.</summary>
+    private static bool HasChecksOrUnknownArguments(JsonTypeInfo info)
+    {
+        if (info.ConstructorAttributeProvider is not ConstructorInfo constructor || constructor.GetParameters() is not [_, ..] parameters)
+        {
+            return false;
+        }
+
+        var known = info.Properties.Count(static property => property.AssociatedParameter is { IsMemberInitializer: false });
+        return known < parameters.Length || ConstructorTrial.RefusesDefaults(constructor);
     }
 
     private static bool Carries(JsonPropertyInfo property, ValueMember member, Treatment treatment)

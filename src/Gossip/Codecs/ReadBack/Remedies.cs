@@ -41,6 +41,11 @@ internal static class Remedies
         var owner = difference.Foreign ?? difference.Member?.Info.DeclaringType ?? root;
         return difference switch
         {
+            { Member: { IsHidden: true, Info.Name: ['<', ..] } member } =>
+                For(member.Info.DeclaringType!, root, cause, "To keep it, make it a public property."),
+            { Member: { IsHidden: true } member } when !IsOwnCollection(member.Info.DeclaringType) => For(
+                member.Info.DeclaringType!, root, cause,
+                    "It is not public. To keep it, mark it with [JsonInclude]. If it may be lost, mark it with [JsonIgnore]."),
             { Foreign: null, Change: Change.Untyped } => $"{cause} Declare it with its own type. {accept}",
             { Foreign: null, Change: Change.Comparer } => $"{cause} Make it a property whose initializer has that comparer, and use MessagePack. {accept}",
             { Foreign: null, Change: Change.Class, Written: { } written } when !ValueLayout.Of(written).IsCollection =>
@@ -50,9 +55,6 @@ internal static class Remedies
                 $"{cause} Let its converter keep it. If a long number was rounded, register {TypeNames.InSource(root)} with JsonCodec.Default.",
             { Foreign: null } when new[] { difference.Written, owner }.FirstOrDefault(IsOwnCollection) is { } collection => For(
                 collection, root, cause, "Only the items of a collection are written, so let a class have a collection of .NET as a property."),
-            { Member: { IsHidden: true, Info.Name: ['<', ..] } } => For(owner, root, cause, "To keep it, make it a public property."),
-            { Member.IsHidden: true } => For(
-                owner, root, cause, "It is not public. To keep it, mark it with [JsonInclude]. If it may be lost, mark it with [JsonIgnore]."),
             { Member: { } member } when MemberMarks.IsWithheld(member.Info) => For(
                 owner, root, cause, "Its class has only the listed members. To keep it, add [DataMember]. If it may be lost, add [JsonIgnore]."),
             _ => For(owner, root, cause,

@@ -28,10 +28,14 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
             return written;
         }
 
-        var comparison = new CopyComparison(current.Contracts.IsConverted) { StateOf = static layout => layout.StateForGrains };
-        var obstacle =
-            ReadBack.FindObstacle(input, typeof(T), () => current.Reader.Deserialize<T>(written), comparison, static found => Describe(found, typeof(T)));
-        return obstacle is null ? written : throw obstacle;
+        var obstacle = FindObstacle(current.Reader);
+        return obstacle is null || FindObstacle(current.ReaderWithoutCallbacks) is null ? written : throw obstacle;
+
+        PayloadException? FindObstacle(JsonGrainStorageSerializer reader)
+        {
+            var comparison = new CopyComparison(current.Contracts.IsConverted) { StateOf = static layout => layout.StateForGrains };
+            return ReadBack.FindObstacle(input, typeof(T), () => reader.Deserialize<T>(written), comparison, static found => Describe(found, typeof(T)));
+        }
     }
 
     public T? Deserialize<T>(BinaryData input) => Current.Reader.Deserialize<T>(input);
@@ -40,15 +44,16 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
     {
         var remedy = difference switch
         {
+            { Member: { IsHidden: true, HasId: false } } => "To keep it, give it an [Id]. If it may be lost, mark its field with [NonSerialized].",
             { Foreign: { } foreign } => $"Add a converter for {TypeNames.InSource(foreign)} to the settings in {nameof(OrleansJsonSerializerOptions)}.",
             { Change: Change.Comparer } => "Give the member that comparer in its initializer.",
             { Change: Change.Untyped or Change.Class } => "Declare the member with the type of its value.",
             { Member: { } member } when ValueLayout.Of(member.Info.DeclaringType!).IsCollection =>
                 "Only the items of a collection are written, so let a class have the collection as a property.",
-            { Member: { IsHidden: true, HasId: false } } => "To keep it, give it an [Id]. If it may be lost, mark its field with [NonSerialized].",
             _ => "If it may change, mark its field with [NonSerialized].",
         };
-        return $"{difference.Describe(root)} {remedy} Or give the storage an {nameof(OrleansGrainStorageSerializer)}.";
+        var binary = ValueLayout.Of(root).IsOrleans ? $" Or give the storage an {nameof(OrleansGrainStorageSerializer)}." : "";
+        return $"{difference.Describe(root)} {remedy}{binary}";
     }
 
     private sealed class Directions
@@ -60,6 +65,7 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
             Plain = new(new StateShapes(Contracts, binder).Examine);
             Writer = Create(new(silo) { ContractResolver = Contracts, SerializationBinder = binder });
             Reader = Create(new(silo) { ContractResolver = new StateContracts(silo, isForReading: true) });
+            ReaderWithoutCallbacks = Create(new(silo) { ContractResolver = new StateContracts(silo, isForReading: true) { RunsCallbacks = false } });
         }
 
         public int Generation { get; } = HotReload.Generation;
@@ -71,6 +77,8 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
         public JsonGrainStorageSerializer Writer { get; }
 
         public JsonGrainStorageSerializer Reader { get; }
+
+        public JsonGrainStorageSerializer ReaderWithoutCallbacks { get; }
 
         private static JsonGrainStorageSerializer Create(JsonSerializerSettings settings) =>
             new(new OrleansJsonSerializer(Options.Create(new OrleansJsonSerializerOptions { JsonSerializerSettings = settings })));

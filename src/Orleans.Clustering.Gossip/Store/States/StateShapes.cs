@@ -67,7 +67,8 @@ internal sealed class StateShapes(StateContracts contracts, ISerializationBinder
 
     private static bool Carries(JsonProperty property, ValueMember member) =>
         (member.IsDirect || member.Info == member.Field) && property.UnderlyingName == member.Info.Name && property.DeclaringType == member.Info.DeclaringType
-        && property is { Readable: true, Writable: true, DefaultValueHandling: DefaultValueHandling.Include, Required: Required.Default }
+        && property is { Readable: true, Writable: true, Required: Required.Default, ValueProvider: MemberAccess { HasUnstoredParts: false } access }
+        && (property.DefaultValueHandling == DefaultValueHandling.Include || access.OmitsInitialDefault)
         && property is { Converter: null, ItemConverter: null, ShouldSerialize: null, GetIsSpecified: null, TypeNameHandling: null, IsReference: null };
 
     private static ConstructorTrial? TrialOf(JsonObjectContract contract)
