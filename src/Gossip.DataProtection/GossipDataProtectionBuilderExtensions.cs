@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Gossip;
 using Gossip.DataProtection;
+using Gossip.Hosting;
 using Gossip.Runtime;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
@@ -29,17 +30,13 @@ public static class GossipDataProtectionBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        services.AddOptions<GossipOptions>()
-            .PostConfigure(static options => options.Table ??= new TableOptions())
-            .Validate(
-                static options => options.Client || options.Table is not { Votes: true, DataDirectory: null, AcceptLoss: false },
-                "The Data Protection keys would be lost when all instances stop. "
-                + "Set Gossip:Table:DataDirectory to a persistent folder, or set Gossip:Table:AcceptLoss to true.");
+        services.PostConfigure<GossipOptions>(static options => options.Table ??= new TableOptions());
         if (services.Any(static service => service.ServiceType == typeof(StoreRepository)))
         {
             return builder;
         }
 
+        services.AddSingleton<IValidateOptions<GossipOptions>>(new DirectoryDemand("the Data Protection keys"));
         services.AddGossipApplication("keys", needsMember: false).AddMetrics().AddLogging();
         AddRepository(services);
         Decorate<IDefaultKeyResolver, UsableKeys>(services, static (own, provider) =>

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using Gossip;
+using Gossip.Hosting;
 using Gossip.Runtime;
 using Gossip.Schedules;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -45,12 +46,8 @@ public static class GossipScheduleServiceCollectionExtensions
         }
 
         services.AddGossip().AddMetrics().TryAddScoped<TJob>();
-        services.AddOptions<GossipOptions>()
-            .PostConfigure(static gossip => gossip.Table ??= new TableOptions())
-            .Validate(
-                static gossip => gossip is not { Client: false, Table: { Votes: true, DataDirectory: null, AcceptLoss: false } } || !gossip.IsBeyondLoopback(),
-                $"This node has no data directory, so the schedule '{name}' could forget its last run when all nodes stop. Set Gossip:Table:DataDirectory. "
-                + "If other nodes have directories, set Gossip:Table:Votes to false instead. If runs may be missed, set Gossip:Table:AcceptLoss to true.");
+        services.PostConfigure<GossipOptions>(static gossip => gossip.Table ??= new TableOptions());
+        services.AddSingleton<IValidateOptions<GossipOptions>>(new DirectoryDemand($"the last run of the schedule '{name}'"));
         services.TryAddSingleton(static _ => new PoolWatch().Start(static () => Task.Run(static () => { })));
         services.AddKeyedSingleton(name, (provider, _) => new ScheduleRunner(
             new ScheduleName(name, provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName),

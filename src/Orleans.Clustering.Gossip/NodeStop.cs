@@ -32,7 +32,8 @@ internal sealed class NodeStop(IHostApplicationLifetime? host = null) : IHostedL
             }
         }
 
-        return node.StopAsync(cancellationToken);
+        // A host that is disposed without a stop, as after a failed start, makes Orleans pass a cancelled token. The node must still hand over its votes.
+        return node.StopAsync(host is null ? cancellationToken : CancellationToken.None);
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

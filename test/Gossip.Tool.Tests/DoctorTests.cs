@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
+using Gossip.Agreement;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;
@@ -221,6 +222,47 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
         var status = new TableStatus { Incarnation = Guid.NewGuid(), Epoch = 1, KnownVersion = 1, Diagnosis = "", Voters = [.. voters] };
 
         Assert.StartsWith($"Machines that may fail: {expected}.", Assert.Single(MajorityCheck.CountMachines(status)).Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1 1 1", 0)]
+    [InlineData("1 1 2", 0)]
+    [InlineData("1 2 3", 1)]
+    [InlineData("0 0 0", 1)]
+    public void Containers_of_one_kernel_are_one_machine(string kernels, int expected)
+    {
+        var voters = kernels.Split(' ').Select(static (kernel, index) =>
+            new TableVoter(new NodeId((ulong)index + 1), IPEndPoint.Parse($"10.0.0.{index + 1}:11511"), IsDurable: true, TableVoterState.Serving)
+            {
+                Kernel = (ulong)(kernel[0] - '0'),
+            });
+        var status = new TableStatus { Incarnation = Guid.NewGuid(), Epoch = 1, KnownVersion = 1, Diagnosis = "", Voters = [.. voters] };
+
+        Assert.Equal(expected, status.MachinesThatMayFail);
+    }
+
+    [Fact]
+    public void Member_without_a_table_is_named_while_no_machine_may_fail()
+    {
+        VoterCheck.Member[] members = [new("silo", new AgreementNotice { ReplicaId = Guid.NewGuid(), IsDurable = true }), new("tiebreaker", Notice: null)];
+
+        Assert.Contains("tiebreaker", Assert.Single(VoterCheck.FindIdleMembers(members, machinesThatMayFail: 0)).Text, StringComparison.Ordinal);
+        Assert.Empty(VoterCheck.FindIdleMembers(members, machinesThatMayFail: 1));
+    }
+
+    [Theory]
+    [InlineData(false, -1, 1)]
+    [InlineData(true, -1, 0)]
+    [InlineData(false, 1, 0)]
+    public void Only_seed_without_a_directory_is_named(bool isDurable, int indexOfOther, int notes)
+    {
+        VoterCheck.Member[] members =
+        [
+            new("seed", new AgreementNotice { ReplicaId = Guid.NewGuid(), BootstrapIndex = 0, IsDurable = isDurable }),
+            new("other", new AgreementNotice { ReplicaId = Guid.NewGuid(), BootstrapIndex = indexOfOther }),
+        ];
+
+        Assert.Equal(notes, VoterCheck.FindOnlySeed(members).Count(static note => note.Text.StartsWith("seed ", StringComparison.Ordinal)));
     }
 
     /// <summary>Runs the doctor with a node as seed, and returns the only problem that it finds.</summary>

@@ -16,6 +16,13 @@ internal static class CacheHealth
         return manager.Read<HealthCheckResult?>(static membership => Of(membership)) ?? HealthCheckResult.Degraded("The gossip node has not started.");
     }
 
+    /// <summary>Returns null unless the node has waited for its seeds for longer than a start takes.</summary>
+    public static string? DescribeSilentSeeds(CacheMembership membership) =>
+        membership is { OutageHeartbeats: >= CacheTiming.LostHeartbeats, SilentSeeds: [_, ..] }
+        ? $"This node begins no cache, because the seeds {string.Join(", ", membership.SilentSeeds)} do not answer, and the cache may continue there. "
+            + "Restore the connection, or start them. If their machines are lost, remove them from Seeds. If stale values do no harm, set AllowStaleValues."
+        : null;
+
     private static string? DescribeSuspects(CacheMembership membership)
     {
         var table = membership.Table;
@@ -31,10 +38,11 @@ internal static class CacheHealth
         var blame = DescribeSuspects(membership);
         return membership switch
         {
+            _ when DescribeSilentSeeds(membership) is { } problem => HealthCheckResult.Unhealthy(problem),
             { OutageHeartbeats: >= CacheTiming.LostHeartbeats, AwaitsMissingNodes: true } => HealthCheckResult.Unhealthy(
                 $"This node's cache calls fail, because it cannot reach {NamesOf(membership.Peers.Where(static peer => peer.IsMissing))}, "
                     + "where the cache may continue. Restore the connection, or start what has stopped. If those machines are lost, "
-                    + "restart all nodes that report this, which begins an empty cache."),
+                    + "remove them from Seeds, and restart all nodes that report this, which begins an empty cache."),
             { OutageHeartbeats: >= CacheTiming.LostHeartbeats } => HealthCheckResult.Unhealthy(
                 "This node cannot reach a majority of the cache's nodes, so its calls fail. "
                     + $"If they do not respond within a minute, it starts an empty cache. {blame}"),

@@ -14,6 +14,7 @@ internal sealed class MembershipManager(
     private volatile Snapshot _snapshot = new(null, default, Term: 0, Disconnections: 0);
     private volatile TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CacheMembership? _membership;
+    private bool _hasReportedSeeds;
 
     /// <summary>What calls may do at present. Unlike <see cref="MembershipState"/>, it changes with the clock alone.</summary>
     private enum ServingState
@@ -78,13 +79,14 @@ internal sealed class MembershipManager(
     private TimeSpan Now => time.GetElapsedTime(_zero);
 
     /// <summary>Begins to take part, or does so anew after the node has rejoined its cluster.</summary>
-    public void Join(NodeInstance self)
+    public void Join(ClusterMember self)
     {
         lock (_gate)
         {
-            if (_membership?.Self != self)
+            if (_membership?.Self != self.Instance)
             {
-                _membership = new CacheMembership(self, KeySpace.Hash(application), options.Copies, options.AllowStaleValues);
+                var machine = KeySpace.Hash(self.Endpoint.HasSocket ? $"{self.Address.Address}" : $"{self.Id}") | 1;
+                _membership = new CacheMembership(self.Instance, KeySpace.Hash(application), options.Copies, options.AllowStaleValues) { Machine = machine };
             }
         }
     }
@@ -122,6 +124,7 @@ internal sealed class MembershipManager(
             change(membership);
             statuses = membership.End();
             Apply(membership);
+            ReportSilentSeeds(membership);
         }
 
         foreach (var (to, status) in statuses)
@@ -162,6 +165,15 @@ internal sealed class MembershipManager(
         var changed = Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously));
         changed.SetResult();
         logger.Changed(before, link, membership.LastLeaveReason, dropped);
+    }
+
+    private void ReportSilentSeeds(CacheMembership membership)
+    {
+        if (!_hasReportedSeeds && CacheHealth.DescribeSilentSeeds(membership) is { } problem)
+        {
+            _hasReportedSeeds = true;
+            logger.SeedsSilent(problem);
+        }
     }
 
     private async Task SendAsync(NodeId to, NodeStatus status)

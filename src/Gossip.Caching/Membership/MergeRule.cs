@@ -38,7 +38,8 @@ internal static class MergeRule
             var isListed = theirs.Has(ours.Own.Id);
             if (isListed && theirs.Number > ours.Table.Number)
             {
-                return MergeVerdict.CatchUp;
+                // A node that knows no machines drops the non-voters from a table. There are none while it is a member.
+                return peer.Status.Machine != 0 || ours.Table.HasNode(peer.Node) || peer.IsMember ? MergeVerdict.CatchUp : MergeVerdict.Stay;
             }
 
             var isRemovedByOwnCache = !isListed && ours.Table.HasNode(peer.Node);

@@ -76,6 +76,12 @@ internal sealed partial record NodeStatus
     [Field(19)]
     public ulong YieldedBy { get; init; }
 
+    /// <summary>
+    /// A hash of the sender's IP address, or of its id if it has only a URL. It is 0 from a node that knows no <see cref="PartitionTable.NonVoters"/>.
+    /// </summary>
+    [Field(20, IsFixed = true)]
+    public ulong Machine { get; init; }
+
     private bool IsWellFormed() => Table is null || Table.Id == TableId;
 }
 

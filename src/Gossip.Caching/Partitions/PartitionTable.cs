@@ -8,9 +8,10 @@ namespace Gossip.Caching;
 /// <param name="Origin">The id of the member that bootstrapped this cache.</param>
 /// <param name="Number">Rises by one with each change.</param>
 /// <param name="Id">Tells this table from all others, also from one with its number on the other side of a split.</param>
-/// <param name="Members">The nodes that have a lease and a vote, the oldest first.</param>
+/// <param name="Members">The nodes that have a lease, the oldest first.</param>
 /// <param name="Partitions">The owners of each partition.</param>
 /// <param name="Ties">How often members without a majority have removed the others, which may have gone on as a second cache.</param>
+/// <param name="NonVoters">The members that no quorum counts, so that their machine has fewer than half of the votes.</param>
 [WireMessage]
 internal sealed partial record PartitionTable(
     [Field(1, IsFixed = true)] ulong Origin,
@@ -18,7 +19,8 @@ internal sealed partial record PartitionTable(
     [Field(3, IsFixed = true, IsRequired = true)] ulong Id,
     [Field(4, MaxCount = PartitionTable.MaxMembers)] ImmutableArray<CacheMember> Members,
     [Field(5, MaxCount = PartitionTable.Size)] ImmutableArray<Partition> Partitions,
-    [Field(6, Max = CacheWire.Large)] long Ties = 0)
+    [Field(6, Max = CacheWire.Large)] long Ties = 0,
+    [Field(7)] ulong NonVoters = 0)
 {
     public const int Size = 256;
 
@@ -31,6 +33,8 @@ internal sealed partial record PartitionTable(
         new(member.Id, Number: 1, member.Id, [member], [.. Enumerable.Repeat(new Partition(member.Bit, member.Bit), Size)]);
 
     public static int CountOf(ulong members) => BitOperations.PopCount(members);
+
+    public int VotesOf(ulong members) => CountOf(members & ~NonVoters);
 
     public CacheMember? Find(ulong memberId) => Members.FirstOrDefault(member => member.Id == memberId);
 
@@ -45,6 +49,7 @@ internal sealed partial record PartitionTable(
     public PartitionTable Without(ulong members) => members == 0 ? this : this with
     {
         Members = [.. In(~members)],
+        NonVoters = VotesOf(All & ~members) > 0 ? NonVoters & ~members : 0,
         Partitions = [.. Partitions.Select(partition => new Partition(partition.Readers & ~members, partition.Writers & ~members))],
     };
 
@@ -52,7 +57,7 @@ internal sealed partial record PartitionTable(
     {
         var all = All;
         var hasDistinctSlots = CountOf(all) == Members.Length;
-        if (all == 0 || !hasDistinctSlots || Partitions.Length != Size)
+        if (VotesOf(all) == 0 || !hasDistinctSlots || Partitions.Length != Size)
         {
             return false;
         }

@@ -44,13 +44,16 @@ internal sealed class Placement
         ImmutableArray<Partition> partitions = [.. table.Partitions.Select((partition, i) => Advance(partition, owners[i], copied))];
 
         var handedOver = stopping & ~WritersOf(partitions);
-        var hasSameMembers = handedOver == 0 && next.All == table.All;
+        next = next with { NonVoters = MachineVotes.ChooseNonVoters(next, next.All & ~handedOver, MachineOf) };
+        var hasSameMembers = handedOver == 0 && next.All == table.All && next.NonVoters == table.NonVoters;
         if (hasSameMembers && partitions.SequenceEqual(table.Partitions))
         {
             return null;
         }
 
         return (next with { Partitions = partitions }).Without(handedOver);
+
+        ulong MachineOf(CacheMember member) => member == quorum.Own ? own.Machine : quorum.StatusOf(member).Machine;
     }
 
     /// <summary>Finds the members whose status meets a condition, including this one.</summary>

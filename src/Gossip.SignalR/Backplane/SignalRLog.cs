@@ -15,4 +15,10 @@ internal static partial class SignalRLog
 
     [LoggerMessage(923, LogLevel.Warning, "A SignalR call is queued, because this node has not joined the cluster yet. Run 'gossip doctor' to find the cause.")]
     public static partial void NotJoined(this ILogger logger);
+
+    [LoggerMessage(
+        924,
+        LogLevel.Warning,
+        "SignalR keeps {Count} removals from groups for dead members, and has dropped a further one. If a dead member is only cut off, restart it.")]
+    public static partial void RemovalDropped(this ILogger logger, int count);
 }

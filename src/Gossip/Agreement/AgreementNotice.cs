@@ -46,6 +46,10 @@ internal sealed partial record AgreementNotice
     [Field(44)]
     public bool RefusesLoss { get; init; }
 
+    /// <summary>A number that the containers of one running kernel share, or zero. Only reports use it.</summary>
+    [Field(45)]
+    public ulong Kernel { get; init; }
+
     /// <summary>The failure domain of the node.</summary>
     [Field(5, MaxBytes = MaxZoneBytes, AllowsInvalidText = true)]
     public string Zone { get; init; } = "";

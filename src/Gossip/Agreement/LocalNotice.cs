@@ -58,6 +58,7 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
         IsDamaged = fields.IsDamaged,
         IsObserver = !context.Setup.OffersVote,
         RefusesLoss = context.Setup.RefusesLoss,
+        Kernel = context.Setup.Kernel,
         Loopback = context.Setup.Bootstrap.Loopback?.Id ?? Guid.Empty,
         Zone = context.Setup.Zone,
         BootstrapList = fields.BootstrapList,

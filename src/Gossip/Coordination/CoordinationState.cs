@@ -28,9 +28,15 @@ internal sealed record CoordinationState : IRegisterState
 
     /// <summary>
     /// The register's clock, by which entries expire. It starts at zero. The coordinator (the node that proposes changes) commits it, so this value can lag
-    /// behind. It stops while all voters are down, and can stop while there are no entries with a time to live.
+    /// behind. It can stop while there are no entries with a time to live.
     /// </summary>
     public TimeSpan Clock { get; init; }
+
+    /// <summary>
+    /// The coordinator's wall clock when it committed <see cref="Clock"/>, as a <see cref="CoordinationChange.Floor"/>, or zero. No result depends on it. Only
+    /// a large store has it, because nodes that do not know the field would count its bytes against the limit of a small one.
+    /// </summary>
+    public long ClockSetAt { get; init; }
 
     /// <summary>
     /// How long this register must wait before it grants locks, after it has replaced a lost register whose leases may still be valid. Zero once that wait is
@@ -64,6 +70,9 @@ internal sealed record CoordinationState : IRegisterState
 
     /// <summary>The size of each share.</summary>
     public ShareSizes Shares => Store.Shares.Sizes with { Locks = Locks.Bytes };
+
+    /// <summary>Whether entries may have expired while the voters were down: the clock was last committed before a node's start.</summary>
+    public bool IsClockOlderThan(long start) => ClockSetAt > 0 && ClockSetAt < start && !Store.Expiring.IsEmpty;
 
     /// <summary>Finds an entry of the store.</summary>
     public StoredEntry? Find(string key) => Store.Find(key);
@@ -193,7 +202,7 @@ internal sealed record CoordinationState : IRegisterState
         var state = LockRules.EndLeases(this, time.ExpiredLeases);
         var clock = time.Clock > Clock ? time.Clock : Clock;
         var version = Version == 0 ? 0 : state.Version + 1; // stays 0 until an operation with a Floor sets the first version
-        state = state with { Version = version, Clock = clock, Store = state.Store.Expire(clock, version) };
+        state = state with { Version = version, Clock = clock, ClockSetAt = IsLarge ? time.Floor : 0, Store = state.Store.Expire(clock, version) };
         return time.EndsPause && Locks.IsPaused ? LockRules.EndPause(state) : state;
     }
 

@@ -17,6 +17,14 @@ internal readonly partial record struct SavedCoordination(
     [Field(9)] IEnumerable<(bool IsCurrent, StoredChange Change)> Changes,
     ReadOnlyMemory<byte> Unknown)
 {
+    /// <inheritdoc cref="CoordinationState.ClockSetAt"/>
+    [Field(10)]
+    public long ClockSetAt { get; init; }
+
+    /// <summary>The clock that was set then. A node that does not know these fields keeps them while its clock goes on.</summary>
+    [Field(11, Max = CoordinationLimits.MaxNumber)]
+    public TimeSpan ClockSetTo { get; init; }
+
     /// <summary>Writes a state. Its entries and changes are taken directly from the store, without a copy.</summary>
     public static void Write(ref WireWriter writer, CoordinationState state) => Write(ref writer, state, state.Store.Entries);
 
@@ -25,7 +33,17 @@ internal readonly partial record struct SavedCoordination(
 
     /// <summary>Builds the state, with the saved entries added to those of a store. Returns null if the parts contradict each other.</summary>
     public CoordinationState? Restore(StoreEntries loaded) => RestoreLocks() is { } locks && RestoreStore(loaded) is { } store
-        ? new() { Version = Version, Clock = Clock, Pause = Pause, LongestLease = LongestLease, Locks = locks, Store = store, Unknown = Unknown }
+        ? new()
+        {
+            Version = Version,
+            Clock = Clock,
+            ClockSetAt = ClockSetTo == Clock ? ClockSetAt : 0,
+            Pause = Pause,
+            LongestLease = LongestLease,
+            Locks = locks,
+            Store = store,
+            Unknown = Unknown,
+        }
         : null;
 
     private static void Write(ref WireWriter writer, CoordinationState state, EntryTree entries)
@@ -33,6 +51,11 @@ internal readonly partial record struct SavedCoordination(
         var locks = state.Locks;
         var logStart = state.Store.Log.StartVersion;
         SavedCoordination saved = new(state.Version, state.Clock, state.Pause, state.LongestLease, locks.Leases, locks.Locks, [], logStart, [], state.Unknown);
+        if (state.ClockSetAt > 0)
+        {
+            saved = saved with { ClockSetAt = state.ClockSetAt, ClockSetTo = state.Clock };
+        }
+
         Write(ref writer, saved, entries, state.Store);
     }
 

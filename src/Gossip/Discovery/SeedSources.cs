@@ -37,6 +37,10 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
     /// <summary>The seeds that were not in the latest batch, because their list is too long to try at once.</summary>
     public IEnumerable<string> DeferredSeeds => _sources.SelectMany(static source => source.DeferredSeeds);
 
+    /// <summary>The names of the providers that fail, and have given no seeds before.</summary>
+    public IEnumerable<string> Unanswered =>
+        _sources.Where(static source => source is { Problem: not null, Seeds: [] }).Select(static source => $"of {source.Name}");
+
     /// <summary>Creates the sources of a node.</summary>
     /// <param name="file">The path of a file with seeds; null for none.</param>
     /// <param name="providers">The user's providers.</param>

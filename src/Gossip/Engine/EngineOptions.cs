@@ -64,6 +64,11 @@ internal sealed record EngineOptions
 
     public IdentityClaim Claim { get; init; } = new();
 
+    /// <summary>Gets the count of openings that a member has announced for a replica, or zero.</summary>
+    public Func<NodeId, Guid, ulong> FindOpening { get; init; } = static (_, _) => 0;
+
+    public TableAges TableAges { get; init; } = new();
+
     public BroadcastCounters BroadcastCounters { get; init; } = new();
 
     public ProbeCounters ProbeCounters { get; init; } = new();

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Gossip.Agreement;
 using Gossip.Engine;
 
@@ -7,7 +6,8 @@ namespace Gossip.Registers;
 /// <summary>Finds out from a view whether the cluster's name has two tables, or two lock stores. It works on any node, also on one without a table.</summary>
 internal static class SplitBrainFinder
 {
-    public static TableMark ToMark(this HistoryId historyId) => new(Shorten(historyId.Incarnation), Shorten(historyId.Parent), historyId.Ordinal);
+    public static TableMark ToMark(this HistoryId historyId) =>
+        new(HistoryId.Shorten(historyId.Incarnation), HistoryId.Shorten(historyId.Parent), historyId.Ordinal);
 
     /// <summary>Finds a member's report of a second table, whose nodes are kept out of the view.</summary>
     public static TableRivalry? FindOutside(ClusterView view) => view.Present
@@ -56,6 +56,4 @@ internal static class SplitBrainFinder
         var hasMajority = voters is not null && QuorumLoss.IsQuorate(voters, first.Notice!.HistoryId, self: default, members.ToDictionary(peer => peer.Id));
         return new TableSide(first.Address, hasMajority, members.Count, first.Notice!.Generation, first.Notice.HistoryId.ToMark().Table);
     }
-
-    private static ulong Shorten(Guid id) => BinaryPrimitives.ReadUInt64BigEndian(id.ToByteArray(bigEndian: true));
 }

@@ -71,7 +71,8 @@ internal static class TableStatusReport
     {
         var notice = peer?.Notice;
         bool? isDurable = notice is not null && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null;
-        return new TableVoter(voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), isDurable, state) { Zone = notice?.Zone ?? "" };
+        return new TableVoter(
+            voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), isDurable, state) { Zone = notice?.Zone ?? "", Kernel = notice?.Kernel ?? 0 };
     }
 
     private static bool IsUnheardOf(AgreementEngine engine, AgreementSetup setup) =>
@@ -111,7 +112,7 @@ internal static class TableStatusReport
         var state = engine.Diagnosis.DiagnoseVoter(voter, now).State;
         if (voter.Node == setup.Self.Id)
         {
-            return new TableVoter(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state) { Zone = setup.Zone };
+            return new TableVoter(voter.Node, setup.Address.SocketPart.ToIPEndPoint(), setup.IsDurable, state) { Zone = setup.Zone, Kernel = setup.Kernel };
         }
 
         return Describe(voter, engine.Peers.GetValueOrDefault(voter.Node), state);

@@ -31,6 +31,12 @@ internal interface INodeContext
     /// <inheritdoc cref="SeedRetry.LastFailure"/>
     JoinResult? LastFailedJoin { get; }
 
+    /// <inheritdoc cref="SeedCensus.FindSilentHalf"/>
+    IReadOnlyList<string> SilentSeeds => [];
+
+    /// <inheritdoc cref="Engine.TableAges.GetLowestAge"/>
+    TimeSpan? LowestTableAge => null;
+
     ulong ClusterHash { get; }
 
     ITransport Transport { get; }

@@ -1,3 +1,4 @@
+using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Transport;
 using Gossip.Wire;
@@ -42,6 +43,11 @@ internal interface INodeService
 
     /// <summary>Handles a node that has a table, and has reached this node before it has one.</summary>
     void OnCalled(NodeEndpoint from)
+    {
+    }
+
+    /// <inheritdoc cref="EngineEventKind.RivalJoined"/>
+    void OnRivalJoined(RivalTable rival)
     {
     }
 

@@ -60,6 +60,10 @@ internal sealed class NodeContext : INodeContext
 
     public JoinResult? LastFailedJoin => _runtime?.Seeds.LastFailure;
 
+    public IReadOnlyList<string> SilentSeeds => _runtime?.Seeds.FindSilentHalf() ?? [];
+
+    public TimeSpan? LowestTableAge => _runtime?.LowestTableAge;
+
     public ulong ClusterHash => Runtime.Identity.ClusterHash;
 
     public ITransport Transport => Runtime.Transport;

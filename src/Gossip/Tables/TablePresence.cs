@@ -54,6 +54,8 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     public void OnCalled(NodeEndpoint from) => _table.Pump.TryPost((engine, now) => engine.OnCalled(now, from), bytes: 0);
 
+    public void OnRivalJoined(RivalTable rival) => _table.Pump.Post((engine, now) => engine.OnRival(now, rival.Table, rival.IsOlder));
+
     public async ValueTask DisposeAsync() => await Task.WhenAll(_lookups, _providerPolls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private void Update(AgreementEngine engine, ClusterView view)
@@ -81,7 +83,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
             addresses = last.Founders; // the record compares its list by reference
         }
 
-        var own = new OwnTable(engine.HistoryId.ToMark(), engine.IsQuorate, addresses);
+        var own = new OwnTable(engine.HistoryId.ToMark(), engine.IsQuorate, addresses, IsInMemory: _table.Setup.IsBeyondLoopback && !engine.UsesDisks);
         if (own != _own)
         {
             _own = own;

@@ -21,7 +21,11 @@ internal delegate Task<IReadOnlyList<ServiceTarget>> ServiceLookup(string name, 
 internal sealed record ServiceTarget(string Host, ushort Port, IReadOnlyList<IPAddress> Addresses);
 
 /// <summary>The exception for a failed lookup. Its message completes the text "the lookup failed: …".</summary>
-internal sealed class LookupException(string problem, Exception? cause = null) : Exception(problem, cause);
+internal sealed class LookupException(string problem, Exception? cause = null) : Exception(problem, cause)
+{
+    /// <summary>Whether a DNS server has said that there is no such record. Otherwise the record may exist.</summary>
+    public bool IsDenial { get; init; }
+}
 
 /// <summary>Resolves a seed address to all of its endpoints. DNS records can change, so each join attempt resolves the address again.</summary>
 internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup? serviceLookup = null)

@@ -1,27 +1,23 @@
-using Gossip;
+using Gossip.Node;
 using Microsoft.Extensions.Options;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Keeps a silo from starting if it could hold data only in memory, unless <see cref="TableOptions.AcceptLoss"/> is set.</summary>
+/// <summary>Keeps a silo from starting if it could hold a provider's data only in memory.</summary>
 /// <param name="clustering">The silo's options.</param>
 /// <param name="data">Names the data in the error.</param>
-/// <param name="appliesOnLoopback">Whether even a silo on loopback needs a directory.</param>
-internal abstract class DirectoryDemand(IOptions<GossipClusteringOptions> clustering, string data, bool appliesOnLoopback) : IConfigurationValidator
+internal abstract class SiloDirectoryDemand(IOptions<GossipClusteringOptions> clustering, string data) : IConfigurationValidator
 {
     public void ValidateConfiguration()
     {
-        var options = clustering.Value;
-        if (options.Table is { Votes: true, DataDirectory: null, AcceptLoss: false } && (appliesOnLoopback || options.IsBeyondLoopback()))
+        if (LossRule.FindObstacle(clustering.Value, data) is { } obstacle)
         {
-            throw new OrleansConfigurationException(
-                $"This silo has no data directory, so {data} could be lost when all silos stop. Set Gossip:Table:DataDirectory. "
-                + "If other silos have directories, set Gossip:Table:Votes to false instead. If the data may be lost, set Gossip:Table:AcceptLoss to true.");
+            throw new OrleansConfigurationException(obstacle);
         }
     }
 
-    internal sealed class OfReminders(IOptions<GossipClusteringOptions> clustering) : DirectoryDemand(clustering, "all reminders", appliesOnLoopback: true);
+    internal sealed class OfReminders(IOptions<GossipClusteringOptions> clustering) : SiloDirectoryDemand(clustering, "all reminders");
 
-    internal sealed class OfGrainStorage(IOptions<GossipClusteringOptions> clustering)
-        : DirectoryDemand(clustering, "grain state and stream subscriptions", appliesOnLoopback: false);
+    internal sealed class OfGrainStorage(IOptions<GossipClusteringOptions> clustering) : SiloDirectoryDemand(
+        clustering, "grain state and stream subscriptions");
 }

@@ -29,7 +29,7 @@ internal sealed class SiloMachine(Func<NetworkInterface[]> listInterfaces) : ISi
 
     private List<IPAddress>? _seeds;
 
-    public MachineAddresses Addresses => field ??= MachineAddresses.Read();
+    public MachineAddresses Addresses => field ??= MachineAddresses.Read(listInterfaces);
 
     /// <summary>Unlike <see cref="Addresses"/>, Orleans counts link-local addresses too.</summary>
     public IPAddress? FindOrleansDefault(AddressFamily family)

@@ -135,6 +135,11 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     [Slow]
+    public Task Cluster_becomes_healthy_after_all_that_the_manual_allows() => PlayAsync($"operators 1 {LongAttribute.Size(sample: 2, whole: 30)}");
+
+    [Fact]
+    [Long(IsPatient = true, IsSampled = true)]
+    [Slow]
     public Task Unmounted_volumes_lose_no_write() => PlayAsync($"mounts 1 {LongAttribute.Size(sample: 3, whole: 50)}");
 
     [Fact]

@@ -20,8 +20,12 @@ internal sealed class Machine(Launcher launcher, TestProcess holder, string addr
         return new Machine(launcher, holder, address);
     }
 
-    public Task<TestProcess> StartAsync(string name, string[] command, Action<string>? onLine = null) =>
-        launcher.StartAsync(Inside(command), $"{name}-{address}", onLine);
+    /// <summary>Starts a program. It sees the host name as its kernel's boot id, so that it takes the other machines for real ones.</summary>
+    public Task<TestProcess> StartAsync(string name, string[] command, Action<string>? onLine = null)
+    {
+        const string Script = "mount --bind /proc/sys/kernel/hostname /proc/sys/kernel/random/boot_id; exec \"$@\"";
+        return launcher.StartAsync(Inside(["unshare", "--mount", "sh", "-ec", Script, "sh", .. command]), $"{name}-{address}", onLine);
+    }
 
     public Task<string> RunAsync(params string[] command) => launcher.RunAsync(Inside(command));
 

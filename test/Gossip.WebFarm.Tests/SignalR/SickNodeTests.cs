@@ -35,6 +35,24 @@ public sealed class SickNodeTests
     }
 
     [Fact]
+    public async Task Removal_during_a_partition_holds_when_it_heals()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var (removed, readmitted) = (await script.ConnectAsync("b", null, "secret"), await script.ConnectAsync("b", null, "secret"));
+        script.Cluster.Cut("b");
+        await script.Cluster.UntilAsync(() => script.Presence("a").List().Count == 0, TimeSpan.FromSeconds(60), Token);
+        await script.RunAsync(script["a"].RemoveFromGroupAsync(removed.Id, "secret", Token));
+        await script.RunAsync(script["a"].RemoveFromGroupAsync(readmitted.Id, "secret", Token));
+        await script.RunAsync(script["a"].AddToGroupAsync(readmitted.Id, "secret", Token));
+        script.Cluster.Heal();
+        await script.Cluster.UntilAsync(() => script.Presence("a").List().Count == 2, TimeSpan.FromSeconds(60), Token);
+
+        await script.RunAsync(script["a"].SendGroupAsync("secret", "plans", [], Token));
+
+        Assert.Equal("|plans", await script.ReceivedAsync("a", removed, readmitted));
+    }
+
+    [Fact]
     public async Task Node_that_has_not_heard_of_a_member_still_reaches_it()
     {
         await using var script = await HubScript.StartAsync("ab");

@@ -29,4 +29,39 @@ internal static class FullRestarts
             }
         }
     }
+
+    /// <summary>
+    /// The holder is cut off, so only the end of its lease can tell it. Another client has been waiting for the lock since before the restart.
+    /// </summary>
+    public static async Task CutHolderOffAsync(Deployment cluster)
+    {
+        var (world, holder, waiter) = (cluster.World, cluster.StartClient(), cluster.StartClient());
+        await world.PassAsync(3);
+        await using var held = await holder.Node.Locks.AcquireAsync("kept");
+        await using var other = await holder.Node.Locks.AcquireAsync("other");
+        var waiting = waiter.Node.Locks.AcquireAsync("other");
+        await world.PassAsync(world.Between(0, 3));
+
+        var cut = cluster.Faults.CutAsync([holder.Machine], [.. cluster.Wanted.Select(static one => one.Machine)], seconds: 30);
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: false);
+        await world.UntilAsync(30, () => cluster[0].Process.IsRunning);
+        var start = world.Time.Now;
+        await cluster[0].Node.Table.ReadAllAsync();
+        await cluster[0].Node.Store.SetAsync("key", 1);
+        if (world.Time.Now - start > TimeSpan.FromSeconds(4))
+        {
+            throw new ViolationException("starts", "the table and the store wait for the old locks too");
+        }
+
+        await Task.WhenAll(DemandOnlyHolderAsync(cluster[0].Node.Locks.TryAcquireAsync("kept"), held), DemandOnlyHolderAsync(waiting!, other), cut);
+    }
+
+    private static async Task DemandOnlyHolderAsync(Task<GossipLock?> acquiring, GossipLock old)
+    {
+        await using var next = await acquiring;
+        if (next is null || old.IsHeld)
+        {
+            throw new ViolationException("one-holder", next is null ? "a free lock is refused" : "the old and the new store have each granted the lock");
+        }
+    }
 }

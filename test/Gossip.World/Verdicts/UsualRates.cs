@@ -26,6 +26,11 @@ internal static class UsualRates
             [Excuse.LostMajority] = 235,
             [Excuse.RemedyLacksWrites] = 120,
         },
+        ["operators"] = new()
+        {
+            [Excuse.MemoryLost] = 235,
+            [Excuse.SuccessorLacksWrites] = 30,
+        },
         ["pods"] = new()
         {
             [Excuse.MemoryLost] = 200,

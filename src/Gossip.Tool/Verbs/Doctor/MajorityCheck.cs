@@ -18,7 +18,11 @@ internal static class MajorityCheck
         var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
         await SiloWait.UntilMembersAreKnownAsync(call, node);
         var status = await node.GetTableStatusAsync(call.Token);
-        Finding[] table = [Describe(TableVerb.Table, status, isRead: errors.Table is null), .. CountMachines(status), .. FindCrowdedZone(status)];
+        Finding[] table =
+        [
+            Describe(TableVerb.Table, status, isRead: errors.Table is null), .. CountMachines(status), .. VoterCheck.Run(node.View, status),
+            .. FindCrowdedZone(status),
+        ];
         if (status.Coordination is not { } store)
         {
             return table;

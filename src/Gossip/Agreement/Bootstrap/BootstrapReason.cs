@@ -96,6 +96,9 @@ internal enum BootstrapReason
     /// <summary>This node has no data directory, and the wait for missing seeds has not ended.</summary>
     SeedsSilent,
 
+    /// <summary>This node has no data directory, and at least half of its seeds are not members and refuse no connection.</summary>
+    MostSeedsSilent,
+
     // LowestPort
 
     /// <summary>A node that may vote has a lower port.</summary>

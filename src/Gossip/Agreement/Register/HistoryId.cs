@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Gossip.Wire;
 
 namespace Gossip.Agreement;
@@ -13,6 +14,9 @@ namespace Gossip.Agreement;
 internal readonly partial record struct HistoryId([Field(1, IsRequired = true)] Guid Incarnation, [Field(2)] Guid Parent, [Field(3)] int Ordinal)
 {
     public bool IsNone => Incarnation == Guid.Empty;
+
+    /// <summary>Gets the 64 bits by which the membership protocol names an incarnation.</summary>
+    public static ulong Shorten(Guid incarnation) => BinaryPrimitives.ReadUInt64BigEndian(incarnation.ToByteArray(bigEndian: true));
 
     /// <summary>Whether this register is the direct successor of <paramref name="other"/>.</summary>
     public bool Succeeds(HistoryId other) => Parent == other.Incarnation && Ordinal > other.Ordinal;

@@ -19,6 +19,7 @@ namespace Gossip.Agreement;
 /// <param name="EmptyOpening">
 /// That count for a node that knew neither a table nor a lock store, and otherwise 0. It is kept apart, because such starts must not outweigh data.
 /// </param>
+/// <param name="LeftVoters">The ids of <see cref="GetLeftVoters"/>, with a space between them.</param>
 [WireMessage]
 internal sealed partial record ReplicaNote(
     [Field(1, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Address,
@@ -31,7 +32,8 @@ internal sealed partial record ReplicaNote(
     [Field(8, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Machine = "",
     [Field(9, MaxBytes = ReplicaLabel.MaxTextBytes, IsOptional = true)] string Advertised = "",
     [Field(10)] long ActiveOpening = 0,
-    [Field(11)] long EmptyOpening = 0)
+    [Field(11)] long EmptyOpening = 0,
+    [Field(12, MaxBytes = Configuration.MaxAcceptors * ((2 * NodeId.Size) + 1), IsOptional = true)] string LeftVoters = "")
 {
     private const string FileName = "replica";
 
@@ -51,6 +53,10 @@ internal sealed partial record ReplicaNote(
             return null;
         }
     }
+
+    /// <summary>The voters that had stopped cleanly while the node went on. After a restart, nothing else tells them from failed ones.</summary>
+    public List<NodeId> GetLeftVoters() =>
+        [.. LeftVoters.Split(' ').Select(static text => NodeId.TryParse(text, null, out var id) ? id : default).Where(static id => !id.IsNone)];
 
     /// <exception cref="TableStoreException">The directory cannot be written.</exception>
     public void Save(string directory) => DurableFile.Write(directory, FileName, LogFrame.Encode(0, WireEncoding.Encode(this, Write)));

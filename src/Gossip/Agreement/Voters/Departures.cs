@@ -6,8 +6,11 @@ namespace Gossip.Agreement;
 /// Tells nodes that have departed from nodes that have only failed. A node departs when it stops cleanly or gives up its vote, when it has provably ended
 /// together with its storage, or when an operator removes it. Only a departure lowers the number of voters. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class Departures(VoterTiming timing)
+internal sealed class Departures(VoterTiming timing, IEnumerable<NodeId> leftVoters)
 {
+    /// <summary>The voters that had left before this node's last stop, and that it has not seen since.</summary>
+    private readonly HashSet<NodeId> _leftEarlier = [.. leftVoters];
+
     private readonly Dictionary<NodeId, Instant> _removedUntil = [];
 
     /// <summary>The other nodes that may vote, now or after a failure. They are remembered, because a node that restarts has no notice for a moment.</summary>
@@ -22,6 +25,8 @@ internal sealed class Departures(VoterTiming timing)
 
     /// <summary>Whether a refused connection would show that a member's storage is gone.</summary>
     public static bool NeedsProof(AgreementPeer peer) => MayHaveEnded(peer) && !peer.IsRefusing;
+
+    public bool HasLeftEarlier(NodeId node) => _leftEarlier.Contains(node);
 
     /// <summary>Handles an operator's request to remove a voter.</summary>
     public void Remove(NodeId node, Instant now) => _removedUntil[node] = now + timing.RemovalTimeout;
@@ -40,6 +45,7 @@ internal sealed class Departures(VoterTiming timing)
             _removedUntil.Remove(node);
         }
 
+        _leftEarlier.RemoveWhere(peers.ContainsKey);
         _eligible.UnionWith(peers.Values.Where(static peer => peer.Notice is { IsObserver: false }).Select(static peer => peer.Id));
         _eligible.RemoveWhere(node => !peers.ContainsKey(node));
         if (!voters.Values.Contains(VoterState.Departed) && !_eligible.Any(node => HasDeparted(peers[node])))

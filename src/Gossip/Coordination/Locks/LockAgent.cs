@@ -16,6 +16,7 @@ internal sealed class LockAgent
     private readonly LockOperations _operations;
     private readonly LockClaims _claims;
     private readonly LeaseKeeper _lease;
+    private Instant _heldBackUntil = Instant.Never;
 
     public LockAgent(NodeInstance self, string address, TimeSpan leaseTime, LockOutbox outbox)
     {
@@ -29,7 +30,10 @@ internal sealed class LockAgent
     public int ClaimCount => _claims.Count;
 
     /// <summary>The time at which <see cref="OnTick"/> must be called next.</summary>
-    public Instant NextDeadline => Instant.Min(_lease.NextDeadline, _claims.NextDeadline);
+    public Instant NextDeadline => Instant.Min(Instant.Min(_lease.NextDeadline, _claims.NextDeadline), _heldBackUntil);
+
+    /// <summary>Gets for how long no lock may be requested, because a store that the cluster has forgotten may have granted it.</summary>
+    public Func<TimeSpan> GetQuarantine { get; init; } = static () => TimeSpan.Zero;
 
     /// <inheritdoc cref="LeaseKeeper.Validity"/>
     public LeaseValidity? Validity => _lease.Validity;
@@ -120,11 +124,21 @@ internal sealed class LockAgent
     {
         _lease.Update(now);
         _claims.RefuseLate(now.Time);
+        if (now.Time >= _heldBackUntil)
+        {
+            _heldBackUntil = Instant.Never;
+            _claims.MakeAllDue();
+        }
+
         while (_claims.TakeDue() is { } claim)
         {
             if (!_lease.IsOpen && claim.Stage == ClaimStage.Releasing)
             {
                 _claims.Remove(claim); // the request ended with the lease, so there is nothing to release
+            }
+            else if (claim.Stage == ClaimStage.Pending && GetQuarantine() is { Ticks: > 0 } wait)
+            {
+                _heldBackUntil = now.Time + wait;
             }
             else if (_lease.IsOpen && claim.PendingTicket == Ticket.None && claim.Stage is ClaimStage.Pending or ClaimStage.Releasing)
             {

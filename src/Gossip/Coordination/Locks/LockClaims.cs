@@ -61,6 +61,14 @@ internal sealed class LockClaims(LockOutbox outbox)
         return null;
     }
 
+    public void MakeAllDue()
+    {
+        foreach (var number in _claims.Keys)
+        {
+            _due.Enqueue(number);
+        }
+    }
+
     /// <summary>Makes a request due, because its operation was answered or has timed out.</summary>
     public void OnOperationEnded(LockClaim claim)
     {

@@ -35,6 +35,10 @@ internal sealed partial record ReadAnswer(
     [Field(9)]
     public ChangeSummary? Summary { get; init; }
 
+    /// <summary>Whether entries may have expired while the voters were down. A round of the coordinator removes them.</summary>
+    [Field(10)]
+    public bool NeedsRound { get; init; }
+
     [Field(5)]
     private IEnumerable<(bool IsCurrent, StoredChange Change)> EncodedChanges
     {

@@ -18,6 +18,9 @@ internal sealed class ReadHandler : IAnswerer
 
     private readonly Dictionary<ulong, (CoordinationState State, Guid Register, Instant UsedAt)> _snapshots = [];
 
+    /// <inheritdoc cref="LockStoreMaintenance.StartedAt"/>
+    public long StartedAt { get; init; }
+
     public int SnapshotCount => _snapshots.Count;
 
     public byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question) => ReadQuestion.TryRead(question, out var read)
@@ -54,6 +57,6 @@ internal sealed class ReadHandler : IAnswerer
             }
         }
 
-        return answer.Encode();
+        return (state.IsClockOlderThan(StartedAt) ? answer with { NeedsRound = true } : answer).Encode();
     }
 }

@@ -22,6 +22,9 @@ internal sealed class NodeLocks : IAsyncDisposable
     private readonly Func<CoordinationChange, byte[]> _encode;
     private readonly Feed<long> _versions;
     private readonly TimeSpan _operationTimeout;
+
+    /// <summary>The holders of a forgotten store probably use this node's lease time or the default one.</summary>
+    private readonly TimeSpan _forgottenLease;
     private readonly LockOutbox _outbox = new();
     private readonly LockAgent _agent;
     private readonly Dictionary<long, HeldLock> _locks = [];
@@ -48,7 +51,8 @@ internal sealed class NodeLocks : IAsyncDisposable
         _encode = encode;
         _versions = versions;
         _operationTimeout = options.OperationTimeout;
-        _agent = new LockAgent(register.Setup.Self, register.Setup.Address.ToString(), options.LeaseTime, _outbox);
+        _forgottenLease = TimeSpan.Max(options.LeaseTime, CoordinationLimits.DefaultLeaseTime);
+        _agent = new LockAgent(register.Setup.Self, register.Setup.Address.ToString(), options.LeaseTime, _outbox) { GetQuarantine = GetQuarantine };
         _scheduler = Scheduler.For(node.TimeProvider);
         _timer = new DeadlineTimer(_scheduler, _pump.Clock, () => Post(() => _agent.OnTick(_pump.Clock.Now)));
     }
@@ -235,8 +239,11 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         // A request that does not wait for the lock still waits for the voters' answer.
         var timeout = acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout;
-        return now + timeout;
+        return now + GetQuarantine() + timeout;
     }
+
+    /// <summary>A new table without data directories may follow one whose holders are cut off, and keep their locks for one more lease.</summary>
+    private TimeSpan GetQuarantine() => _node.LowestTableAge is { } age ? TimeSpan.Max(_forgottenLease - age, TimeSpan.Zero) : TimeSpan.Zero;
 
     /// <summary>Refuses new requests, and fails the waiting ones. Held locks are only cancelled: they stay until their users release them.</summary>
     private void EndRequests()

@@ -7,7 +7,7 @@ using Gossip.Runtime;
 namespace Gossip.Coordination;
 
 /// <summary>Runs the reads of one node. A first page needs a majority of the voters, and a further page only the node that answered the first.</summary>
-internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeSpan timeout) : ICoordinationReader
+internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeSpan timeout, long startedAt) : ICoordinationReader
 {
     /// <summary>The time after which the request for a page is first repeated. It doubles each time.</summary>
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);
@@ -30,18 +30,30 @@ internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeS
                     + $"A voter keeps a snapshot for {ReadHandler.Retention.TotalSeconds:0} s after each page. Read the list again.", mayHaveHappened: false);
         }
 
-        var result = await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false);
-        if (result.Value is { } value)
+        var answer = Read(question, await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false));
+        if (answer.NeedsRound)
         {
-            return Answer(question, (CoordinationState)value.State, value.HistoryId.Incarnation);
+            await register.ChangeAsync(body: default, timeout, cancellationToken).ConfigureAwait(false);
+            answer = Read(question, await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false));
+        }
+
+        return answer;
+    }
+
+    public void OnReply(NodeId from, InquiryReply reply) => _pages.GetValueOrDefault((from, reply.Tag))?.TrySetResult(reply.Body);
+
+    private ReadAnswer Read(ReadQuestion question, ClientResult result)
+    {
+        if (result.Value is { State: CoordinationState state } value)
+        {
+            var answer = Answer(question, state, value.HistoryId.Incarnation);
+            return state.IsClockOlderThan(startedAt) ? answer with { NeedsRound = true } : answer;
         }
 
         return Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
             $"Node {result.Source.DisplayName} does not support this kind of read. Upgrade all nodes to the library version that this node runs.",
             mayHaveHappened: false);
     }
-
-    public void OnReply(NodeId from, InquiryReply reply) => _pages.GetValueOrDefault((from, reply.Tag))?.TrySetResult(reply.Body);
 
     private static ReadAnswer Answer(ReadQuestion question, CoordinationState state, Guid incarnation)
     {

@@ -110,9 +110,9 @@ public interface IGossipStore
 
     /// <summary>Returns the current entries, and then every change. If the node has not started yet, the enumeration waits until it has.</summary>
     /// <remarks>
-    /// The store keeps its latest 1024 changes, up to 4 MiB of keys and overwritten values. A reader that has missed an older change of its prefix gets only
-    /// the current state of each changed entry, and <see cref="StoreChange.HasGap"/> is set on the first of these changes. The watch stays open while no
-    /// majority of the voters is available, and ends when the node stops.
+    /// The store keeps its latest 1024 changes, up to 4 MiB of keys and overwritten values. A reader that has missed an older change of its prefix gets a
+    /// change with <see cref="StoreChange.HasGap"/>, and all current entries again. The watch stays open while no majority of the voters is available, and
+    /// ends when the node stops.
     /// </remarks>
     /// <param name="prefix">The key prefix, such as <c>config/</c>. Default: empty, for all entries.</param>
     /// <param name="after">

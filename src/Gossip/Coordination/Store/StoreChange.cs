@@ -11,7 +11,7 @@ namespace Gossip;
 /// advances only with the last change of a transaction, so a watch that is resumed mid-transaction receives the whole transaction again.
 /// </param>
 /// <param name="HasGap">
-/// Whether changes before this one were missed, because the watch was too slow or was resumed too late. In place of the missed changes, a slow watch returns
-/// the current state of each changed entry. A watch resumed too late returns all current entries.
+/// Whether changes before this one were missed, because the watch was too slow or was resumed too late. The watch then returns all current entries again,
+/// beginning with this change. So clear your copy first.
 /// </param>
 public sealed record StoreChange(string Key, StoreEntry? Entry, long Position, bool HasGap);

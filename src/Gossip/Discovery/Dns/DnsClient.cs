@@ -35,7 +35,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
 
         return ordered.Count > 0
             ? [.. ordered.Select(record => new ServiceTarget(record.Target!, record.Service.Port, DnsAnswer.AddressesOf(record.Target!, response)))]
-            : throw new LookupException("the SRV record says that the domain does not offer this service");
+            : throw new LookupException("the SRV record says that the domain does not offer this service") { IsDenial = true };
     }
 
     /// <summary>Resolves a host to its addresses.</summary>
@@ -62,6 +62,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
     {
         var currentSettings = settings();
         var problem = "";
+        var isDenial = true;
         foreach (var candidate in currentSettings.Candidates(name))
         {
             var (answer, response) = await QueryFollowingAliasesAsync(new DnsQuestion(candidate, type), currentSettings, cancellationToken)
@@ -71,6 +72,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
                 return (answer, response);
             }
 
+            isDenial &= response.Code is DnsCode.NoSuchName or DnsCode.NoError;
             problem = response.Code switch
             {
                 DnsCode.NoSuchName => problem.Length > 0 ? problem : "there is no such name",
@@ -79,7 +81,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
             };
         }
 
-        throw new LookupException(problem);
+        throw new LookupException(problem) { IsDenial = isDenial };
     }
 
     /// <summary>Asks a question. If the answer is an alias without the records of its target, asks again for that target.</summary>

@@ -13,7 +13,10 @@ internal sealed record HandlerCall(HandlerSlot Slot, int Hops, Load Load, int Ty
     public static HandlerCall? Current => Ambient.Value;
 
     /// <summary>The <see cref="Arrival.Hops"/> of a message that the calling code sends, and whose outcome it can await.</summary>
-    public static int HopsOfSend => Ambient.Value?.Hops ?? 0;
+    public static int HopsOfSend => Ambient.Value?.Hops ?? ReadCarriedHops?.Invoke() ?? 0;
+
+    /// <summary>Reads the hops that a host's own ambient context has carried out of a handler, as into a grain. That context is static too.</summary>
+    public static Func<int>? ReadCarriedHops { get; set; }
 
     /// <summary>Gets the <see cref="Hops"/> of the call for a message.</summary>
     public static int HopsAfter(in InboundMessage message) =>

@@ -29,9 +29,13 @@ internal sealed record InterfaceAddress(IPAddress Address, int PrefixLength, str
 /// <param name="SourceFor">Gets the address from which the machine sends to another one, or null if it has no route there.</param>
 internal sealed record MachineAddresses(IReadOnlyList<InterfaceAddress> Interfaces, Func<IPAddress, IPAddress?> SourceFor)
 {
-    public static MachineAddresses Read()
+    /// <exception cref="GossipAddressException">The process may not list the interfaces.</exception>
+    public static MachineAddresses Read() => Read(NetworkInterface.GetAllNetworkInterfaces);
+
+    /// <inheritdoc cref="Read()"/>
+    public static MachineAddresses Read(Func<NetworkInterface[]> listInterfaces)
     {
-        var interfaces = NetworkInterface.GetAllNetworkInterfaces()
+        var interfaces = List(listInterfaces)
             .Where(static nic => nic.OperationalStatus == OperationalStatus.Up && nic.NetworkInterfaceType != NetworkInterfaceType.Loopback)
             .Select(static nic => (nic.Name, Ip: nic.GetIPProperties()))
             .OrderByDescending(static nic => nic.Ip.GatewayAddresses.Any(static gateway => !IsUnspecified(gateway.Address)))
@@ -49,6 +53,21 @@ internal sealed record MachineAddresses(IReadOnlyList<InterfaceAddress> Interfac
         !IPAddress.IsLoopback(ip)
         && !ip.IsIPv6LinkLocal
         && !(ip.AddressFamily == AddressFamily.InterNetwork && ip.GetAddressBytes() is [169, 254, ..]);
+
+    private static NetworkInterface[] List(Func<NetworkInterface[]> listInterfaces)
+    {
+        try
+        {
+            return listInterfaces();
+        }
+        catch (NetworkInformationException e)
+        {
+            throw new GossipAddressException(
+                $"This process may not list the machine's addresses: {e.Message}. In a systemd unit, add AF_NETLINK to RestrictAddressFamilies. "
+                + "Or set Gossip:BindAddress to the machine's address, and on a silo also Orleans:Endpoints:AdvertisedIPAddress.",
+                e);
+        }
+    }
 
     /// <summary>Connecting a UDP socket only looks the route up. No packet is sent.</summary>
     private static IPAddress? FindSource(IPAddress target)

@@ -24,6 +24,7 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
         var grounds = new ClaimGrounds(storage.Id, Rank: 0, IsNew: !directory.HasTable)
         {
             Openings = (ulong)directory.ActiveOpening,
+            NewOpening = (ulong)table.Setup.OpenCount,
             EmptyOpenings = (ulong)(directory.Note?.EmptyOpening ?? 0),
             Token = storage.Ownership.OpenToken,
             ReadToken = storage.Ownership.ReadOpenToken,

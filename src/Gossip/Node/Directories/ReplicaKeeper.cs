@@ -16,6 +16,7 @@ internal sealed class ReplicaKeeper(
     private readonly ReplicaNote _first = first;
     private readonly VoterNames _names = new(node, table, first.VoterNames);
     private volatile ReplicaNote _saved = first;
+    private volatile string _leftVoters = first.LeftVoters;
     private Task _saving = Task.CompletedTask;
     private Task _warning = Task.CompletedTask;
     private bool _isDisposed;
@@ -28,6 +29,7 @@ internal sealed class ReplicaKeeper(
             Epoch = voters.Epoch,
             IsVoter = voters.Contains(table.Setup.Acceptor),
             VoterNames = _names.All,
+            LeftVoters = _leftVoters,
         }
         : CountOpening(hasData: knowsLockStore());
 
@@ -41,6 +43,7 @@ internal sealed class ReplicaKeeper(
     public void OnViewChanged(ClusterView view)
     {
         _names.OnViewChanged(view);
+        NoteLeftVoters(view);
         lock (_gate)
         {
             if (!_isDisposed && Current != _saved)
@@ -59,6 +62,19 @@ internal sealed class ReplicaKeeper(
 
         await Task.WhenAll(_saving, _warning).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Save();
+    }
+
+    /// <summary>Voters that stop together with this node are expected back, so the list stays as it is once this node's stop has begun.</summary>
+    private void NoteLeftVoters(ClusterView view)
+    {
+        if (table.Voters is { } voters && view.Local.State == MemberState.Alive && !LoneStop.IsAnnounced(view.Local))
+        {
+            _leftVoters = string.Join(' ', voters.Acceptors.Select(static voter => voter.Node).Where(HasLeft));
+        }
+
+        bool HasLeft(NodeId voter) => view.Find(voter) is { } member
+            ? member.State == MemberState.Left
+            : _leftVoters.Contains($"{voter}", StringComparison.Ordinal);
     }
 
     private ReplicaNote CountOpening(bool hasData)

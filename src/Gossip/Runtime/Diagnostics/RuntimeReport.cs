@@ -66,6 +66,10 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
                 GossipLog.TokenRefused(logger, peer.ToString());
             }
         }
+        else if (error is LinkRefusedException || error?.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+        {
+            joins.OnVacant(peer);
+        }
         else if (error is InvalidDataException or EndOfStreamException or ConnectionClosedException
             || error?.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {

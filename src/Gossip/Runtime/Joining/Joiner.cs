@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Gossip.Discovery;
 using Gossip.Engine;
 using Gossip.Primitives;
@@ -17,6 +18,8 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
     /// <summary>Finds out whether the key or the cluster's name made the node at an endpoint refuse this one.</summary>
     public Func<NodeEndpoint, CancellationToken, Task<string>>? ExplainKeyMismatch { get; init; }
 
+    public SeedCensus Census { get; } = new();
+
     /// <summary>The number of attempts by their outcome.</summary>
     public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes =>
         Enum.GetValues<JoinFailure>().Select(outcome => (outcome, Volatile.Read(ref _outcomes[(int)outcome])));
@@ -30,7 +33,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
     {
         try
         {
-            return await resolver.ResolveAsync(GossipAddress.Parse(address), cancellationToken).ConfigureAwait(false);
+            return await LookUpAsync(address, cancellationToken).ConfigureAwait(false);
         }
         catch (SeedUnresolvableException)
         {
@@ -43,7 +46,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
     {
         try
         {
-            var endpoints = await resolver.ResolveAsync(GossipAddress.Parse(address), cancellationToken).ConfigureAwait(false);
+            var endpoints = await LookUpAsync(address, cancellationToken).ConfigureAwait(false);
             return (await JoinAsync(address, endpoints, cancellationToken).ConfigureAwait(false)).Result;
         }
         catch (SeedUnresolvableException e)
@@ -71,6 +74,30 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
         return outcomes[^1].Result.Succeeded ? outcomes[^1] : JoinOutcome.CombineFailures(address, outcomes);
     }
 
+    private static bool IsDenial(Exception? cause) => cause is null
+        or SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData }
+        or LookupException { IsDenial: true };
+
+    private async Task<IReadOnlyList<NodeEndpoint>> LookUpAsync(string address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var endpoints = await resolver.ResolveAsync(GossipAddress.Parse(address), cancellationToken).ConfigureAwait(false);
+            Census.OnResolved(address, endpoints);
+            return endpoints;
+        }
+        catch (SeedUnresolvableException e) when (IsDenial(e.InnerException))
+        {
+            Census.OnResolved(address, []);
+            throw;
+        }
+        catch (SeedUnresolvableException)
+        {
+            Census.OnLookupUnanswered(address);
+            throw;
+        }
+    }
+
     /// <summary>Tries one endpoint of an address.</summary>
     private async Task<JoinResult> JoinAsync(string address, NodeEndpoint endpoint, CancellationToken cancellationToken)
     {
@@ -94,6 +121,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             var settled = await pending.RequestAsync(
                 endpoint, token => pump.CallAsync((engine, now) => engine.Join(now, endpoint, token), cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
+            Census.OnJoinEnded(endpoint, isVacant: settled.Status is JoinStatus.Vacant or JoinStatus.Self or JoinStatus.ClusterMismatch);
             var reason = settled.Status == JoinStatus.KeyMismatch && ExplainKeyMismatch is { } explain
                 ? await explain(endpoint, cancellationToken).ConfigureAwait(false)
                 : settled.Reason;
@@ -110,12 +138,12 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
         var (failure, problem) = status switch
         {
             JoinStatus.Accepted => (JoinFailure.None, ""),
-            JoinStatus.Unreachable when !endpoint.HasSocket => (JoinFailure.Unreachable,
+            JoinStatus.Unreachable or JoinStatus.Vacant when !endpoint.HasSocket => (JoinFailure.Unreachable,
                 "no gossip node responds at this URL. Check that the application is running and maps gossip at this path (MapGossip, "
                 + "AddGossipWebListener). Its AllowedNetworks, if set, must contain this node's or the proxy's address. "
                 + "If a proxy lacks WebSockets, use http:// or https:// instead of ws:// or wss://."),
             JoinStatus.Unreachable when reason is not null => (JoinFailure.Unreachable, reason),
-            JoinStatus.Unreachable => (JoinFailure.Unreachable,
+            JoinStatus.Unreachable or JoinStatus.Vacant => (JoinFailure.Unreachable,
                 "no process accepts TCP connections there. If that node is running, check firewalls, its BindAddress (not loopback) and its AllowedNetworks."),
             JoinStatus.TimedOut => (JoinFailure.TimedOut,
                 "a process accepted the connection but did not respond. Check that the port belongs to a gossip node with the same EncryptionKeys. "

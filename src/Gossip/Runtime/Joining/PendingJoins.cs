@@ -53,6 +53,9 @@ internal sealed class PendingJoins
     /// <summary>Handles a web server that refused the bearer token.</summary>
     public void OnTokenRefused(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.TokenRefused);
 
+    /// <inheritdoc cref="JoinStatus.Vacant"/>
+    public void OnVacant(in NodeEndpoint endpoint) => Complete(endpoint, JoinStatus.Vacant);
+
     /// <summary>Handles a connection that a process accepted, and that ended before the request was written.</summary>
     public void OnEndedByPeer(in NodeEndpoint endpoint) => Complete(
         endpoint,

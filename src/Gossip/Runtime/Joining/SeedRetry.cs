@@ -40,6 +40,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     private readonly HashSet<string> _loggedAbsent = [with(StringComparer.Ordinal)]; // seeds whose failure was logged
     private IReadOnlyList<string> _provided = []; // the latest seeds of the providers
     private volatile NodeEndpoint[] _endpoints = [];
+    private volatile TaskCompletionSource _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // The node that accepted a join at each endpoint. The view may list that node at another address.
     private readonly ConcurrentDictionary<NodeEndpoint, NodeId> _nodesByEndpoint = new();
@@ -106,12 +107,30 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// <summary>Whether this node, or a member that is neither suspected nor leaving, listens at an endpoint.</summary>
     public bool IsAlive(ClusterView view, NodeEndpoint endpoint) => view.Local.Endpoint.SharesAddressWith(endpoint) || IsKnown(view, endpoint, onlyAlive: true);
 
+    /// <inheritdoc cref="SeedCensus.FindSilentHalf"/>
+    public IReadOnlyList<string> FindSilentHalf()
+    {
+        var view = views.Current;
+        var seeds = GetSeeds(includeGuessed: false).Concat(sources.Unanswered);
+        return joiner.Census.FindSilentHalf(seeds, view.Local.Endpoint, endpoint => IsAlive(view, endpoint));
+    }
+
+    /// <summary>Ends the pause before the next round of joins, and begins the backoff anew.</summary>
+    public void Hurry() => _hurried.TrySetResult();
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var delay = InitialDelay;
         while (!cancellationToken.IsCancellationRequested)
         {
-            await Task.Delay(delay, time, cancellationToken).ConfigureAwait(false);
+            await _hurried.Task.WaitAsync(delay, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (_hurried.Task.IsCompleted)
+            {
+                _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                delay = InitialDelay / 2;
+            }
+
             await PollProvidersAsync(cancellationToken).ConfigureAwait(false);
             var current = views.Current;
             var missing = current.Local.IsPresent || current.Local.State == MemberState.Joining
@@ -267,6 +286,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
             }
         }
 
+        joiner.Census.Retain(All);
         foreach (var (joinedEndpoint, _) in _nodesByEndpoint)
         {
             if (!resolved.Contains(joinedEndpoint))

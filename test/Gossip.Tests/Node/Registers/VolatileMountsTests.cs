@@ -18,6 +18,10 @@ public sealed class VolatileMountsTests
         707 701 0:62 / /twice rw - tmpfs tmpfs rw
         708 707 8:1 /var/lib/docker/volumes/app/_data /twice rw - ext4 /dev/sda1 rw
         709 701 0:30 /srv /host rw - overlay overlay rw
+        710 701 8:1 /a /covered/disk rw - ext4 /dev/sda1 rw
+        711 701 0:63 / /covered rw - tmpfs tmpfs rw
+        712 701 0:64 / /lasting/memory rw - tmpfs tmpfs rw
+        713 701 8:1 /b /lasting rw - ext4 /dev/sda1 rw
         """;
 
     [Theory]
@@ -30,7 +34,9 @@ public sealed class VolatileMountsTests
     [InlineData(@"/a\040", InMemory)]
     [InlineData("/twice", null)]
     [InlineData("/host", null)]
-    public void Longest_mount_point_decides(string directory, string? expected) =>
+    [InlineData("/covered/disk/gossip", InMemory)]
+    [InlineData("/lasting/memory/gossip", null)]
+    public void Visible_mount_decides(string directory, string? expected) =>
         Assert.Equal(expected, VolatileMounts.Describe(Mounts, directory, isInContainer: true));
 
     [Theory]
@@ -38,6 +44,13 @@ public sealed class VolatileMountsTests
     [InlineData("/my - data/gossip", InMemory)]
     public void Outside_a_container_only_memory_does_not_last(string directory, string? expected) =>
         Assert.Equal(expected, VolatileMounts.Describe(Mounts, directory, isInContainer: false));
+
+    [Theory]
+    [InlineData("btrfs /dev/sda1 rw,subvol=/docker/btrfs/subvolumes/1f", true, Layer)]
+    [InlineData("overlay overlay rw,upperdir=/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/2/fs", false, Layer)]
+    [InlineData("btrfs /dev/sda1 rw,subvol=/root", false, null)]
+    public void Root_of_a_container_does_not_last_whatever_its_type(string source, bool isInContainer, string? expected) =>
+        Assert.Equal(expected, VolatileMounts.Describe($"1 1 0:1 / / rw - {source}", "/data", isInContainer));
 
     [Theory]
     [InlineData("")]

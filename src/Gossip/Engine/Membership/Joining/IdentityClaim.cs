@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 /// <remarks>
 /// Both processes compare the same two statements, so they cannot both yield. These are the transitions:
 /// <list type="bullet">
-/// <item><c>Joining</c> → <c>Outranked</c>: it meets a duplicate node with a higher precedence.</item>
+/// <item><c>Joining</c> → <c>Outranked</c>: it meets a duplicate node with a higher precedence, or a member has seen a newer copy of its directory.</item>
 /// <item><c>Joining</c> → the same, and it tries that seed again: a member refuses the id, because it takes an earlier process for alive.</item>
 /// <item><c>Joining</c> → the same, and it tries the seeds again, for up to 5 s: the directory comes from another machine, and fixed seeds are silent.</item>
 /// <item><c>Joining</c> → <c>Held</c> if it knows a member, or else <c>Alone</c>: otherwise, when all seeds are tried.</item>
@@ -57,7 +57,13 @@ internal sealed class IdentityClaim
 
     /// <summary>What this node says in its join requests.</summary>
     public ClaimStatement Statement => new(
-        _grounds.ReplicaId, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings, OffersToken: IsOpen && _grounds.ReadToken is not null);
+        _grounds.ReplicaId, State == ClaimState.Held ? Unbeatable : _openPrecedence, _grounds.Openings, OffersToken: IsOpen && _grounds.ReadToken is not null)
+    {
+        NewOpening = IsOpen ? _grounds.NewOpening : 0,
+    };
+
+    /// <summary>What this node says in a reply to another node, which may know a newer copy of its directory.</summary>
+    public ClaimStatement Opening => IsOpen ? new(_grounds.ReplicaId, Precedence: 0) { NewOpening = _grounds.NewOpening } : default;
 
     /// <summary>Gets the statement for a process with the same replica. It reads the disk, which an ordinary join must not wait for.</summary>
     public ClaimStatement ReadStatementWithToken() => Statement with { Token = ReadToken(), OffersToken = false };
@@ -127,6 +133,9 @@ internal sealed class IdentityClaim
             State = State == ClaimState.Joining ? ClaimState.Outranked : ClaimState.Yielded;
         }
     }
+
+    /// <summary>Handles a member that has seen a later opening of this node's directory, by the process at an address.</summary>
+    public void OnOutdated(in NodeEndpoint current) => OnDuplicate(new(current, _grounds.ReplicaId, Unbeatable) { HasDecided = true });
 
     /// <summary>Decides how the start goes on, after each seed has answered or failed.</summary>
     public ClaimStep OnSeedsTried(SeedRound round)
@@ -233,7 +242,11 @@ internal readonly record struct DuplicateNode(NodeEndpoint Endpoint, Guid Replic
 /// <param name="Openings">That replica's count of openings when it last took part. Zero for a new one, and from versions before 0.9.</param>
 /// <param name="Token">For a node with the same replica: the token of the latest opening of the sender's directory. Otherwise empty.</param>
 /// <param name="OffersToken">In a request: whether the sender repeats it with the token on demand. False from versions before 0.10.</param>
-internal readonly record struct ClaimStatement(Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default, bool OffersToken = false);
+internal readonly record struct ClaimStatement(Guid ReplicaId, ulong Precedence, ulong Openings = 0, Guid Token = default, bool OffersToken = false)
+{
+    /// <summary>The count of openings that a starting node is going to announce. Zero once it has taken part, and without a directory.</summary>
+    public ulong NewOpening { get; init; }
+}
 
 /// <summary>What a starting node knows of its data directory.</summary>
 /// <param name="ReplicaId">See <see cref="ClaimStatement.ReplicaId"/>.</param>
@@ -244,6 +257,9 @@ internal readonly record struct ClaimGrounds(Guid ReplicaId, byte Rank, bool May
 {
     /// <inheritdoc cref="ClaimStatement.Openings"/>
     public ulong Openings { get; init; }
+
+    /// <inheritdoc cref="ClaimStatement.NewOpening"/>
+    public ulong NewOpening { get; init; }
 
     /// <summary>The count of openings when a directory without data last met a member, or zero. It only breaks a tie.</summary>
     public ulong EmptyOpenings { get; init; }

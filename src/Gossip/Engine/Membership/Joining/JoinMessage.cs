@@ -51,6 +51,10 @@ internal readonly ref partial struct JoinMessage
     [Field(44)]
     public bool OffersOpenToken { get; private init; }
 
+    /// <inheritdoc cref="ClaimStatement.NewOpening"/>
+    [Field(45)]
+    public ulong NewOpening { get; private init; }
+
     /// <summary>
     /// The protocol versions that the sender and all its known members can read. The numbers need no validation: at worst they form an empty range, and the
     /// join is refused.
@@ -99,6 +103,7 @@ internal readonly ref partial struct JoinMessage
             Openings = claim.Openings,
             OpenToken = claim.Token,
             OffersOpenToken = claim.OffersToken,
+            NewOpening = claim.NewOpening,
         };
         Write(ref writer, (int)kind, message);
     }

@@ -39,7 +39,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
 
     public void SetTable(OwnTable? table)
     {
-        Guard.Own = table;
+        Guard.SetOwn(table);
         if (table is { Founders.Count: > 0 })
         {
             _nextCall = Instant.Min(_nextCall, Now);
@@ -110,7 +110,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
         {
             if (_rivalry is null)
             {
-                _nextRivalCall = Now;
+                OnRivalMet(Guard.CanContest(mark));
             }
 
             _rivalry = new TableRivalry(DescribeOwnSide(), call.Side);
@@ -121,6 +121,16 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
         {
             var writer = WriteCall(isAnswer: call is not null);
             context.Packets.Reply(ref writer, source, null);
+        }
+    }
+
+    /// <summary>A split that a join through a seed can end is announced only if it outlasts that join.</summary>
+    private void OnRivalMet(bool canContest)
+    {
+        _nextRivalCall = canContest ? Now + context.Timing.JoinTimeout : Now;
+        if (canContest)
+        {
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.RivalMet));
         }
     }
 
@@ -143,7 +153,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
 
     private void CheckRival()
     {
-        if (_unanswered >= MaxUnanswered)
+        if (_unanswered >= MaxUnanswered || HasRivalJoined())
         {
             _rivalry = null;
         }
@@ -161,6 +171,19 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
 
         var isResolved = _rivalry is null && _announced is null;
         _nextRivalCall = isResolved ? Instant.Never : Now + context.Timing.ReconnectMin;
+    }
+
+    private bool HasRivalJoined()
+    {
+        foreach (var member in context.Table.All)
+        {
+            if (member.State == MemberState.Alive && member.Endpoint == _rivalry?.Other.Address)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private void Announce()

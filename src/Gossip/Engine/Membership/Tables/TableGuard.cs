@@ -12,9 +12,10 @@ internal sealed class TableGuard(EngineContext context)
     private TableMark? _borrowed;
     private NodeInstance _lender;
     private Instant _mergesUntil = Instant.LongAgo;
+    private RivalTable _reportedRival;
 
     /// <summary>Null while the node knows no table.</summary>
-    public OwnTable? Own { get; set; }
+    public OwnTable? Own { get; private set; }
 
     /// <summary>The node's own mark, or else that of a member, for as long as that member is present.</summary>
     public TableMark? Mark => Own?.Mark ?? (IsLenderPresent ? _borrowed : null);
@@ -22,17 +23,61 @@ internal sealed class TableGuard(EngineContext context)
     /// <summary>
     /// Whether a join through a seed may enter a cluster with another table. A node without a majority needs that to learn that the cluster has a newer table.
     /// </summary>
-    public bool MayMerge => Own is { HasMajority: false } || context.Now.Time < _mergesUntil;
+    public bool MayMerge => Own is { HasMajority: false } || Now < _mergesUntil;
 
     private bool IsLenderPresent => _borrowed is not null && context.Table.FindInstance(_lender) is { IsPresent: true };
 
+    private TableAges Ages => context.Options.TableAges;
+
+    private Instant Now => context.Now.Time;
+
+    public void SetOwn(OwnTable? table)
+    {
+        Own = table;
+        _reportedRival = default;
+        if (table is { IsInMemory: true })
+        {
+            Ages.OnExisted(table.Mark, Now);
+        }
+    }
+
+    /// <summary>Whether one of this node's table and another would give way by itself, so that their clusters can merge.</summary>
+    public bool CanContest(TableMark other) => Own is { IsInMemory: true } && other.Age > 0;
+
     /// <summary>Lets the next joins enter a cluster with another table, because the application asks for them.</summary>
-    public void AllowMerge() => _mergesUntil = context.Now.Time + context.Timing.JoinTimeout;
+    public void AllowMerge() => _mergesUntil = Now + context.Timing.JoinTimeout;
 
     public bool IsForeign(TableMark mark) => Mark?.IsForeignTo(mark) == true;
 
+    /// <summary>Handles the mark of an accepted packet.</summary>
+    public void OnMark(TableMark mark, NodeInstance sender)
+    {
+        Borrow(mark, sender);
+        if (mark.Age > 0)
+        {
+            Ages.OnExisted(mark, Now - (TableMark.AgeUnit * (mark.Age - 1)));
+        }
+
+        if (CanContest(mark) && IsForeign(mark))
+        {
+            ReportRival(new RivalTable(mark.Table, Ages.IsOlder(mark, Own!.Mark, Now)));
+        }
+    }
+
+    public void WriteMark(ref WireWriter writer)
+    {
+        if (Mark is not { } mark || writer.Remaining < TableMark.MaxSize)
+        {
+            return;
+        }
+
+        var hasAge = Own is { IsInMemory: true } && writer.Remaining >= TableMark.MaxSizeWithAge;
+        var age = hasAge ? int.CreateSaturating((Ages.GetAge(mark, Now).Ticks / TableMark.AgeUnit.Ticks) + 1) : 0;
+        TableMark.Write(ref writer, (int)MessageKind.TableMark, mark with { Age = age });
+    }
+
     /// <summary>Adopts the mark of a member while this node has no table, so that this node cannot link two clusters with different tables.</summary>
-    public void Borrow(TableMark mark, NodeInstance sender)
+    private void Borrow(TableMark mark, NodeInstance sender)
     {
         var mayBorrow = Own is null && !mark.IsBorrowed && !context.Options.IsClient;
         if (mayBorrow && context.Table.TryFind(sender.Id, out var member) && member.IsPresent)
@@ -42,11 +87,12 @@ internal sealed class TableGuard(EngineContext context)
         }
     }
 
-    public void WriteMark(ref WireWriter writer)
+    private void ReportRival(RivalTable rival)
     {
-        if (Mark is { } mark && writer.Remaining >= TableMark.MaxSize)
+        if (rival != _reportedRival)
         {
-            TableMark.Write(ref writer, (int)MessageKind.TableMark, mark);
+            _reportedRival = rival;
+            context.Outbox.Events.Add(new EngineEvent(EngineEventKind.RivalJoined) { Rival = rival });
         }
     }
 }
@@ -55,4 +101,5 @@ internal sealed class TableGuard(EngineContext context)
 /// <param name="Mark">The table.</param>
 /// <param name="HasMajority">Whether a majority of its voters serves.</param>
 /// <param name="Founders">The addresses at which a node could start without finding a member, and create a second table.</param>
-internal sealed record OwnTable(TableMark Mark, bool HasMajority, IReadOnlyList<NodeEndpoint> Founders);
+/// <param name="IsInMemory">Whether the table spans machines without data directories, so that restarted nodes may have forgotten it.</param>
+internal sealed record OwnTable(TableMark Mark, bool HasMajority, IReadOnlyList<NodeEndpoint> Founders, bool IsInMemory = false);

@@ -7,12 +7,21 @@ namespace Gossip.Engine;
 /// <param name="Parent">The same for the table that it has replaced, or 0.</param>
 /// <param name="Ordinal">The number of its predecessors.</param>
 /// <param name="IsBorrowed">Whether the sender has no table, and repeats the mark of a member that has one.</param>
+/// <param name="Age">For a table without data directories: its age in <see cref="AgeUnit"/>s, from 1. Otherwise 0, and also in a packet without room.</param>
 [WireMessage]
 internal readonly partial record struct TableMark(
-    [Field(1, IsFixed = true)] ulong Table, [Field(2)] ulong Parent = 0, [Field(3)] int Ordinal = 0, [Field(4)] bool IsBorrowed = false)
+    [Field(1, IsFixed = true)] ulong Table,
+    [Field(2)] ulong Parent = 0,
+    [Field(3)] int Ordinal = 0,
+    [Field(4)] bool IsBorrowed = false,
+    [Field(5)] int Age = 0)
 {
-    /// <summary>The most bytes that a mark takes in a packet.</summary>
+    /// <summary>The most bytes that a mark takes in a packet, without its age.</summary>
     public const int MaxSize = 32;
+
+    public const int MaxSizeWithAge = MaxSize + 6;
+
+    public static TimeSpan AgeUnit { get; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Whether the two tables provably have separate histories. Nothing is proven about tables that are several successions apart.</summary>
     public bool IsForeignTo(TableMark other) => Table != other.Table && ((long)Ordinal - other.Ordinal) switch
