@@ -48,8 +48,8 @@ public sealed class ScheduleTests
     [InlineData("192.0.2.1", null, false, false)]
     [InlineData("192.0.2.1", "data", false, true)]
     [InlineData("192.0.2.1", null, true, true)]
-    [InlineData("127.0.0.1", null, false, true)]
-    public void Schedule_beyond_loopback_needs_a_data_directory(string address, string? directory, bool acceptsLoss, bool isValid)
+    [InlineData("127.0.0.1", null, false, false)]
+    public void Schedule_needs_a_data_directory(string address, string? directory, bool acceptsLoss, bool isValid)
     {
         using var services = new ServiceCollection().AddGossipSchedule<FailingJob>("0 3 * * *", Named).Configure<GossipOptions>(options =>
         {
@@ -61,7 +61,7 @@ public sealed class ScheduleTests
         var error = Record.Exception(() => services.GetRequiredService<IOptions<GossipOptions>>().Value);
 
         Assert.Equal(isValid, error is null);
-        Assert.True(isValid || error!.Message.Contains("could forget its last run", StringComparison.Ordinal));
+        Assert.True(isValid || error!.Message.Contains("the last run of the schedule", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -124,11 +124,12 @@ public sealed class ScheduleTests
     [Fact]
     [Smoke]
     [Real]
-    public async Task Failing_job_on_one_node_without_options_runs_again_and_degrades_its_health_check()
+    public async Task Failing_job_on_one_node_runs_again_and_degrades_its_health_check()
     {
         await using var cluster = new LocalCluster();
         var runs = Channel.CreateUnbounded<Occurrence>();
-        var app = await cluster.AddWebAsync(builder => builder.Services.AddSingleton(runs).AddGossipSchedule<FailingJob>("* * * * * *", Named));
+        var app = await cluster.AddWebAsync(builder => builder.Services.AddSingleton(runs).AddGossipSchedule<FailingJob>("* * * * * *", Named)
+            .Configure<GossipOptions>(static options => options.Table = new() { AcceptLoss = true }));
 
         Assert.True((await runs.NextAsync()).Time < (await runs.NextAsync()).Time);
         var sums = await app.MeasureAsync("gossip.schedule.", "web-farm.md", async () =>

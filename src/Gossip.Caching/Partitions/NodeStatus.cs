@@ -79,7 +79,7 @@ internal sealed partial record NodeStatus
     /// <summary>
     /// A hash of the sender's IP address, or of its id if it has only a URL. It is 0 from a node that knows no <see cref="PartitionTable.NonVoters"/>.
     /// </summary>
-    [Field(20, IsFixed = true)]
+    [Field(20)]
     public ulong Machine { get; init; }
 
     private bool IsWellFormed() => Table is null || Table.Id == TableId;

@@ -90,6 +90,36 @@ public sealed class MixedClusterTests
     }
 
     [Fact]
+    public async Task Cluster_without_directories_keeps_its_writes_through_a_rollout_and_back()
+    {
+        var (assembly, key) = (await ReleasedSource.BuildAsync(ReleasedSource.Last), GossipKeys.Generate());
+        await using var cluster = new LocalCluster();
+        await using var first = await ReleasedNode.StartAsync(assembly, cluster.Name, key);
+        await using var second = await ReleasedNode.StartAsync(assembly, cluster.Name, key, first.Address);
+        Assert.Equal("True", await first.DoAsync("set before red"));
+
+        List<GossipNode> ours = [];
+        foreach (var old in new[] { first, second })
+        {
+            ours.Add(await StartAsync(cluster, key, old.Address, []));
+            await ours[^1].Store.SetAsync($"during{ours.Count}", "green", new() { TimeToLive = TimeSpan.FromHours(1) }, Token);
+            Assert.Equal("stopped", await old.DoAsync("stop"));
+        }
+
+        await using var third = await ReleasedNode.StartAsync(assembly, cluster.Name, key, $"{ours[0].View.Local.Address}");
+        await using var fourth = await ReleasedNode.StartAsync(assembly, cluster.Name, key, third.Address);
+        Assert.Equal("True", await fourth.DoAsync("set after blue"));
+        foreach (var node in ours)
+        {
+            await node.StopAsync(Token);
+        }
+
+        Assert.Equal(
+            ["red", "green", "green", "blue"],
+            [await third.DoAsync("get before"), await third.DoAsync("get during1"), await third.DoAsync("get during2"), await third.DoAsync("get after")]);
+    }
+
+    [Fact]
     public async Task Released_client_that_has_only_joined_answers_in_the_format_it_announced()
     {
         var assembly = await ReleasedSource.BuildAsync(ReleasedSource.Last);

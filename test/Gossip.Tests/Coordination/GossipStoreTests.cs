@@ -216,7 +216,7 @@ public sealed class GossipStoreTests
     }
 
     [Fact]
-    public async Task Watch_that_was_too_slow_says_so_and_returns_the_difference()
+    public async Task Watch_that_was_too_slow_says_so_and_returns_all_entries()
     {
         await _ann.Store.CommitAsync(static two => two.Set("a", "x").Set("b", "x").Set("c", "x"), Token);
         await using var changes = _bob.Store.WatchAsync(cancellationToken: Token).GetAsyncEnumerator(Token);
@@ -229,8 +229,11 @@ public sealed class GossipStoreTests
 
         Assert.True(await changes.MoveNextAsync());
         Assert.Equal(("b", null, true), (changes.Current.Key, changes.Current.Entry, changes.Current.HasGap));
-        Assert.True(await changes.MoveNextAsync());
-        Assert.Equal(("d", "1025", false), (changes.Current.Key, changes.Current.Entry?.ReadText(), changes.Current.HasGap));
+        foreach (var (key, value) in new[] { ("a", "x"), ("c", "x"), ("d", "1025") })
+        {
+            Assert.True(await changes.MoveNextAsync());
+            Assert.Equal((key, value, false), (changes.Current.Key, changes.Current.Entry?.ReadText(), changes.Current.HasGap));
+        }
     }
 
     private static async Task<StoreChange> FirstAsync(IAsyncEnumerable<StoreChange> changes)

@@ -43,7 +43,20 @@ public sealed class StoreBackupTests
         Assert.Equal((_oldCluster.State.Version, 7, _oldCluster.State.Store.Bytes), (exported.Version, exported.Count, exported.Size));
         Assert.Equal(Content(_oldCluster), Content(_newCluster));
         Assert.Equal(["session"], _newCluster.State.List("").Where(static entry => entry.Expires > TimeSpan.Zero).Select(static entry => entry.Key));
-        Assert.Equal(TimeSpan.FromMinutes(115), _newCluster.State.Find("session")!.Expires);
+        var age = DateTimeOffset.UtcNow - exported.Time;
+        Assert.InRange(_newCluster.State.Find("session")!.Expires, TimeSpan.FromMinutes(115) - age, TimeSpan.FromMinutes(115));
+    }
+
+    [Fact]
+    public async Task Import_skips_what_has_expired_since_the_export()
+    {
+        await _old.Store.SetAsync("token", "ann", new() { TimeToLive = TimeSpan.FromMilliseconds(1) }, Token);
+        var file = await ExportAsync();
+        await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
+
+        await ImportAsync(file);
+
+        Assert.Null(_newCluster.State.Find("token"));
     }
 
     [Fact]

@@ -13,18 +13,18 @@ public sealed class TablePresenceTests
     public async Task Provider_is_asked_within_the_wait_of_a_new_seed(bool fails)
     {
         await using var cluster = new LocalCluster();
-        var calls = 0;
+        var (calls, hasTable) = (0, false);
         var node = await cluster.AddAloneAsync(options =>
         {
             options.Table = new TableOptions { Founding = TableFounding.Single };
             options.SeedProviders.Add(SeedProvider.From(_ =>
             {
                 calls++;
-                return fails ? throw new HttpRequestException($"Too many requests: {calls}") : new([]);
+                return fails && hasTable ? throw new HttpRequestException($"Too many requests: {calls}") : new([]);
             }));
         });
         await node.Table.ReadAllAsync(TestContext.Current.CancellationToken);
-        calls = 0;
+        (calls, hasTable) = (0, true);
 
         await Task.Delay(TimeSpan.FromMinutes(1), VirtualRun.TimeOfTest, TestContext.Current.CancellationToken);
 

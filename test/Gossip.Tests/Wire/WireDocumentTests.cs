@@ -101,6 +101,7 @@ public class WireDocumentTests
                     IsDamaged = true,
                     IsStopping = true,
                     RefusesLoss = true,
+                    Kernel = 1,
                     Loopback = Guid.AllBitsSet,
                     GoneEarlier = [new(node, Guid.AllBitsSet)],
                 })
@@ -111,6 +112,10 @@ public class WireDocumentTests
             ("ReplicaIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
             (Root, Convert.FromHexString(TableAnnouncerTests.GoldenBody)),
             ("TableRivalry", new TableRivalry(TableAnnouncerTests.Side, TableAnnouncerTests.Side).Encode()),
+            ("TableMark", WireEncoding.Encode(new TableMark(1, 2, 3) { Age = 1 }, TableMark.Write)),
+            ("ReplicaNote", WireEncoding.Encode(ReplicaNote.Assumed with { LeftVoters = $"{node}" }, ReplicaNote.Write)),
+            ("ReadAnswer", new ReadAnswer(1, default, default) { NeedsRound = true }.Encode()),
+            ("SavedCoordination", WireEncoding.Encode(CoordinationState.Empty with { Clock = new(1), ClockSetAt = 1 }, SavedCoordination.WriteRest)),
             ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),
             ("BackupHeader", WireEncoding.Encode(new BackupHeader(1, 2, 3, "a"), BackupHeader.Write)),
             ("BackupBlock",
@@ -179,7 +184,7 @@ public class WireDocumentTests
     private static byte[] JoinBody(MessageKind kind)
     {
         var claim = new Gossip.Engine.ClaimStatement(
-            Guid.AllBitsSet, Precedence: 1, Openings: 2, Token: Guid.AllBitsSet, OffersToken: kind == MessageKind.JoinRequest);
+            Guid.AllBitsSet, Precedence: 1, Openings: 2, Token: Guid.AllBitsSet, OffersToken: kind == MessageKind.JoinRequest) { NewOpening = 3 };
         var reader = new WireReader(WireEncoding.Encode(kind, (ref WireWriter writer, MessageKind kind) =>
             Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"), claim)));
         reader.Next();

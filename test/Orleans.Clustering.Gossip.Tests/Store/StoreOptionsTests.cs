@@ -86,8 +86,8 @@ public sealed class StoreOptionsTests
     [InlineData("Orleans:Clustering:Table:Votes", "no", true)]
     [InlineData("Orleans:Clustering:Table:DataDirectory", "/var/lib/app/table", true)]
     [InlineData("Orleans:Clustering:Table:AcceptLoss", "yes", true)]
-    [InlineData("Orleans:Clustering:AdvertiseAddress", "127.0.0.1", true)]
-    public void Grain_storage_beyond_loopback_needs_a_data_directory(string key, string value, bool isValid)
+    [InlineData("Orleans:Clustering:AdvertiseAddress", "127.0.0.1", false)]
+    public void Grain_storage_needs_a_data_directory(string key, string value, bool isValid)
     {
         using var host = Host(
             static silo => silo.AddGossipGrainStorage("carts"),

@@ -63,6 +63,22 @@ public sealed class TableSupersessionTests
         Assert.Empty((await stranger.Table.ReadAll()).Members);
     }
 
+    [Fact]
+    public async Task Silo_whose_table_has_given_way_makes_no_further_call_and_exits_with_an_error()
+    {
+        using var host = new StandInHost();
+        var supersession = new TableSupersession(host, new CriticalLog());
+        var gaveWay = new TaskCompletionSource();
+        supersession.Watch(gaveWay.Task);
+        var calls = await supersession.StopHostIfSupersededAsync(static () => Task.FromResult(1));
+
+        gaveWay.SetResult();
+
+        await host.WhenStopping.WaitAsync(Token);
+        await Assert.ThrowsAsync<TableSupersededException>(() => supersession.StopHostIfSupersededAsync(() => Task.FromResult(++calls)));
+        Assert.Equal((1, 1), (calls, Environment.ExitCode));
+    }
+
     private static async Task<ProviderHandle> KeeperAsync()
     {
         var keeper = ProviderHandle.Silo(ClusterId, static options =>

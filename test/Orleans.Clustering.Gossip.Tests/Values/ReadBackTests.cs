@@ -60,6 +60,8 @@ public sealed class ReadBackTests
     public void Plain_value_is_not_read_back_and_another_one_is()
     {
         List<Counted> plain = [new("tea", 2)];
+        _worker.Store(plain);
+        _worker.Send(plain); // the first writes try the constructor
         var before = Counted.Created.Value;
 
         _worker.Store(plain);

@@ -77,6 +77,8 @@ public sealed class VoterSpreadTests
         for (ulong seed = 0; seed < 500; seed++)
         {
             var (nodes, first) = Draw(new SeededRandom(seed), [""]);
+            nodes = nodes.ConvertAll(
+                static node => node with { IsBootstrapNode = node is { IsBootstrapNode: true, IsDurable: true } }); // a seed in memory attracts votes
 
             Assert.Equal(Decide(first, nodes, Following), Decide(first, nodes, Today));
         }

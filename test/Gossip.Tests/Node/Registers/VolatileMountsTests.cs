@@ -46,11 +46,13 @@ public sealed class VolatileMountsTests
         Assert.Equal(expected, VolatileMounts.Describe(Mounts, directory, isInContainer: false));
 
     [Theory]
-    [InlineData("btrfs /dev/sda1 rw,subvol=/docker/btrfs/subvolumes/1f", true, Layer)]
-    [InlineData("overlay overlay rw,upperdir=/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/2/fs", false, Layer)]
-    [InlineData("btrfs /dev/sda1 rw,subvol=/root", false, null)]
-    public void Root_of_a_container_does_not_last_whatever_its_type(string source, bool isInContainer, string? expected) =>
-        Assert.Equal(expected, VolatileMounts.Describe($"1 1 0:1 / / rw - {source}", "/data", isInContainer));
+    [InlineData("/docker/btrfs/subvolumes/1f", "btrfs /dev/sda1 rw", true, Layer)]
+    [InlineData("/", "zfs pool/docker/1f rw", true, Layer)]
+    [InlineData("/", "overlay overlay rw,upperdir=/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/2/fs", false, Layer)]
+    [InlineData("/root", "btrfs /dev/sda1 rw", false, null)]
+    [InlineData("/", "ext4 /dev/vda rw", true, null)]
+    public void Root_of_a_container_does_not_last_whatever_its_type(string root, string source, bool isInContainer, string? expected) =>
+        Assert.Equal(expected, VolatileMounts.Describe($"1 1 0:1 {root} / rw - {source}", "/data", isInContainer));
 
     [Theory]
     [InlineData("")]

@@ -104,6 +104,26 @@ public sealed class SiloEndpointsTests
     }
 
     [Fact]
+    public async Task Silo_whose_address_was_fixed_too_early_does_not_start()
+    {
+        await using var silo = Silo(static silo =>
+        {
+            UseServerWithDocker(silo);
+            silo.UseGossipClustering(static options => options.Configure<ILocalSiloDetails>(static (own, details) =>
+            {
+                own.Metadata["silo"] = $"{details.SiloAddress}";
+                own.Table = new() { Founding = global::Gossip.TableFounding.Single };
+            }));
+        });
+
+        Assert.Equal(Public, Endpoints(silo).AdvertisedIPAddress);
+        var error = await Assert.ThrowsAsync<GossipClusteringException>(
+            () => silo.GetRequiredService<SiloNode>().StartAsync(TestContext.Current.CancellationToken));
+
+        Assert.Contains("Orleans:Endpoints:AdvertisedIPAddress", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Named_address_needs_no_list_of_interfaces()
     {
         using var silo = Silo(static silo => silo.ConfigureEndpoints(Public, 11111, 30000)
