@@ -30,6 +30,7 @@ public sealed class ThrowingApplicationTests
         var app = await cluster.AddWebAsync(builder =>
         {
             builder.Services.AddSingleton(runs).AddGossipSchedule<Job>("* * * * * *", new() { Name = "job" });
+            builder.Services.Configure<GossipOptions>(static options => options.Table = new() { AcceptLoss = true });
             if (isLogger)
             {
                 builder.Logging.AddProvider(logs);

@@ -19,7 +19,8 @@ internal static class CacheHealth
     /// <summary>Returns null unless the node has waited for its seeds for longer than a start takes.</summary>
     public static string? DescribeSilentSeeds(CacheMembership membership) =>
         membership is { OutageHeartbeats: >= CacheTiming.LostHeartbeats, SilentSeeds: [_, ..] }
-        ? $"This node begins no cache, because the seeds {string.Join(", ", membership.SilentSeeds)} do not answer, and the cache may continue there. "
+        ? $"This node begins no cache, because the seeds {string.Join(", ", membership.SilentSeeds)} do not answer or resolve. "
+            + "The cache may continue there. "
             + "Restore the connection, or start them. If their machines are lost, remove them from Seeds. If stale values do no harm, set AllowStaleValues."
         : null;
 

@@ -72,7 +72,8 @@ internal static class TableStatusReport
         var notice = peer?.Notice;
         bool? isDurable = notice is not null && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null;
         return new TableVoter(
-            voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), isDurable, state) { Zone = notice?.Zone ?? "", Kernel = notice?.Kernel ?? 0 };
+            voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), isDurable, state)
+        { Zone = notice?.Zone ?? "", Kernel = notice?.Kernel ?? 0 };
     }
 
     private static bool IsUnheardOf(AgreementEngine engine, AgreementSetup setup) =>

@@ -50,13 +50,11 @@ public sealed class StoreBackupTests
     [Fact]
     public async Task Import_skips_what_has_expired_since_the_export()
     {
-        await _old.Store.SetAsync("token", "ann", new() { TimeToLive = TimeSpan.FromMilliseconds(1) }, Token);
-        var file = await ExportAsync();
-        await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
+        var backup = await _old.Store.ExportAsync(Stream.Null, cancellationToken: Token);
+        var plan = new ImportPlan(pages: null!, backup, overwrite: false, age: TimeSpan.FromMinutes(5));
 
-        await ImportAsync(file);
-
-        Assert.Null(_newCluster.State.Find("token"));
+        Assert.Null(plan.Take(new BackupEntry("token", PayloadKind.Text, default, TimeSpan.FromMinutes(5))));
+        Assert.Equal(TimeSpan.FromMinutes(15), plan.Take(new BackupEntry("session", PayloadKind.Text, default, TimeSpan.FromMinutes(20)))?.TimeToLive);
     }
 
     [Fact]

@@ -133,6 +133,11 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     public Task Proposers_that_yield_to_each_other_cost_no_lock() => PlayAsync("outages 1066 1 bursts");
 
     [Fact]
+    [Long(IsPatient = true)]
+    [Slow]
+    public Task Lost_bid_of_a_takeover_costs_no_lock() => PlayAsync("outages 45 1");
+
+    [Fact]
     [Long(IsPatient = true, IsSampled = true)]
     [Slow]
     public Task Cluster_becomes_healthy_after_all_that_the_manual_allows() => PlayAsync($"operators 1 {LongAttribute.Size(sample: 2, whole: 30)}");

@@ -184,7 +184,8 @@ public class WireDocumentTests
     private static byte[] JoinBody(MessageKind kind)
     {
         var claim = new Gossip.Engine.ClaimStatement(
-            Guid.AllBitsSet, Precedence: 1, Openings: 2, Token: Guid.AllBitsSet, OffersToken: kind == MessageKind.JoinRequest) { NewOpening = 3 };
+            Guid.AllBitsSet, Precedence: 1, Openings: 2, Token: Guid.AllBitsSet, OffersToken: kind == MessageKind.JoinRequest)
+        { NewOpening = 3 };
         var reader = new WireReader(WireEncoding.Encode(kind, (ref WireWriter writer, MessageKind kind) =>
             Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.First, "", null, new ClusterNames("a", "b"), claim)));
         reader.Next();

@@ -119,7 +119,8 @@ public sealed class GossipExceptionCodecTests(GossipExceptionCodecTests.Silo sil
         internal SiloCluster Cluster { get; private set; } = null!;
 
         public async ValueTask InitializeAsync() => Cluster = await SiloCluster.StartAloneAsync(
-            static silo => silo.AddGossipGrainStorage(Storage),
+            static silo =>
+                silo.AddGossipGrainStorage(Storage).Services.PostConfigure<GossipClusteringOptions>(static options => options.Table!.AcceptLoss = true),
             configureClient: static client => client.Services.Remove(
                 client.Services.Single(
                     static service => service.ServiceType == typeof(IGeneralizedCodec) && service.ImplementationType == typeof(GossipExceptionCodec))));

@@ -19,7 +19,8 @@ public sealed class StorageFailuresTests
     {
         using var log = new Warnings();
         await using var cluster = await SiloCluster.StartAloneAsync(silo =>
-            silo.AddGossipGrainStorage(Storage).AddLogStorageBasedLogConsistencyProviderAsDefault().Services.AddSingleton<ILoggerProvider>(log));
+            silo.AddGossipGrainStorage(Storage).AddLogStorageBasedLogConsistencyProviderAsDefault().Services.AddSingleton<ILoggerProvider>(log)
+                .PostConfigure<GossipClusteringOptions>(static options => options.Table!.AcceptLoss = true));
         var grain = cluster.Client.GetGrain<IDiaryGrain>("of-ada");
 
         await grain.RaiseAsync(1024 * 1024);

@@ -22,7 +22,7 @@ internal static class VoterCheck
         .Select(static member => new Finding(
             "machines",
             Verdict.Note,
-            $"{member.Name} has no table, so it does not vote. If it should, as a tiebreaker must, set its Gossip:Table:DataDirectory."));
+            $"{member.Name} has no table, so it does not vote. If it is a tiebreaker on a further machine, set its Gossip:Table:DataDirectory."));
 
     public static IEnumerable<Finding> FindOnlySeed(Member[] members)
     {

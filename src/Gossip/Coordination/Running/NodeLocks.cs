@@ -35,6 +35,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     private long _renewals;
     private int _watchers;
     private bool _isClosed;
+    private bool _hasLoggedQuarantine;
     private TaskCompletionSource? _drained;
     private TaskCompletionSource? _closed;
 
@@ -232,6 +233,13 @@ internal sealed class NodeLocks : IAsyncDisposable
 
     private Instant GetDeadline(Instant now, TimeSpan acquireTimeout)
     {
+        var quarantine = GetQuarantine();
+        if (quarantine > TimeSpan.Zero && !_hasLoggedQuarantine)
+        {
+            _hasLoggedQuarantine = true;
+            LockLog.FirstLocksWait(_node.Logger, Math.Ceiling(quarantine.TotalSeconds));
+        }
+
         if (acquireTimeout == Timeout.InfiniteTimeSpan)
         {
             return Instant.Never;
@@ -239,7 +247,7 @@ internal sealed class NodeLocks : IAsyncDisposable
 
         // A request that does not wait for the lock still waits for the voters' answer.
         var timeout = acquireTimeout > TimeSpan.Zero ? acquireTimeout : _operationTimeout;
-        return now + GetQuarantine() + timeout;
+        return now + quarantine + timeout;
     }
 
     /// <summary>A new table without data directories may follow one whose holders are cut off, and keep their locks for one more lease.</summary>

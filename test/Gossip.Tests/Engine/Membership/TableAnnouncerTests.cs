@@ -34,6 +34,21 @@ public sealed class TableAnnouncerTests
         Assert.Equal((isForeign, isForeign), (own.IsForeignTo(other), other.IsForeignTo(own)));
     }
 
+    [Theory]
+    [InlineData(0, false, false)] // from 0.13
+    [InlineData(0, true, true)]
+    [InlineData(1, false, true)]
+    public void Table_is_new_only_if_no_member_uses_it_without_telling_an_age(int age, bool isBorrowed, bool isNew)
+    {
+        var node = EngineHarness.Started('a', 'b');
+        var mark = new TableMark(1);
+
+        node.Receive('b', (ref WireWriter writer) => TableMark.Write(ref writer, (int)MessageKind.TableMark, mark with { Age = age, IsBorrowed = isBorrowed }));
+        node.Do((engine, now) => engine.SetTable(now, new OwnTable(mark, HasMajority: true, [], IsInMemory: true)));
+
+        Assert.Equal(isNew, node.Options.TableAges.GetLowestAge(node.Now.Time) < TimeSpan.FromSeconds(1));
+    }
+
     [Fact]
     public void Calls_do_not_back_off_and_end_when_the_seed_is_back()
     {

@@ -50,10 +50,8 @@ public sealed class FailedFlushTests
         await using var cluster = new LocalCluster();
         var node = await cluster.AddAsync();
         var path = cluster.DirectoryOf(0);
-        var settings = NodeSetup.CreateRegisterSettings(node.Options, new() { AcceptLoss = acceptsLoss }, directory: null, metrics: null!) with
-        {
-            IsBeyondLoopback = isBeyondLoopback,
-        };
+        var options = new GossipOptions { BindAddress = isBeyondLoopback ? "192.0.2.1" : "127.0.0.1", Table = new() { AcceptLoss = acceptsLoss } };
+        var settings = NodeSetup.CreateRegisterSettings(options, options.Table, directory: null, metrics: null!);
         Task<IAcceptorStorage>? opening = null;
 
         Assert.Null(FailingFsync.OnThread(FailingFsync.InvalidArgument, () =>

@@ -135,24 +135,17 @@ public sealed class TableBadInputTests : IDisposable
             await witness.Table.ReadAllAsync(Token);
         }
 
-        await using (var node = await StartAsync(options =>
+        var refusal = await Assert.ThrowsAsync<TableStoreException>(() => StartAsync(options =>
         {
             Join(options);
             options.Table!.DataDirectory = copy;
-        }))
-        {
-            await Awaiting.UntilAsync(async () => (await node.GetTableStatusAsync(Token)).Voters is [{ State: TableVoterState.Lost }]);
-            node.TableOrNull!.Client.Timeout = ShortTimeout;
-            Assert.Contains(
-                "another copy of this node's data directory",
-                (await Assert.ThrowsAsync<TableUnavailableException>(() => node.Table.ReadAllAsync(Token))).Message,
-                StringComparison.Ordinal);
-        }
+        }));
+        Assert.Contains("another copy of the data directory", refusal.Message, StringComparison.Ordinal);
 
         var error = await Assert.ThrowsAsync<TableStoreException>(() => StartAsync(options => options.Table!.DataDirectory = copy));
         Assert.Equal(TableStoreFailure.Superseded, error.Failure);
 
-        await using var again = await StartAsync(); // without a test step: the witness saw the copy last, and considers both the same store
+        await using var again = await StartAsync();
         var table = await again.Table.ReadAllAsync(Token);
         Assert.NotNull(table.Find("before"));
         Assert.NotNull(table.Find("after"));

@@ -12,6 +12,9 @@ internal sealed class TableAges
 {
     private const int MaxTables = 16;
 
+    /// <summary>The age of a table whose own members tell none. They grant locks without a wait, so nothing is gained if this node waits.</summary>
+    public static readonly TimeSpan Untold = TimeSpan.FromDays(1);
+
     /// <summary>Ages differ from node to node by the delays of packets. Within this margin, the identities decide, so that all nodes agree.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 

@@ -57,6 +57,10 @@ internal sealed class TableGuard(EngineContext context)
         {
             Ages.OnExisted(mark, Now - (TableMark.AgeUnit * (mark.Age - 1)));
         }
+        else if (!mark.IsBorrowed)
+        {
+            Ages.OnExisted(mark, Now - TableAges.Untold);
+        }
 
         if (CanContest(mark) && IsForeign(mark))
         {
@@ -71,8 +75,9 @@ internal sealed class TableGuard(EngineContext context)
             return;
         }
 
-        var hasAge = Own is { IsInMemory: true } && writer.Remaining >= TableMark.MaxSizeWithAge;
-        var age = hasAge ? int.CreateSaturating((Ages.GetAge(mark, Now).Ticks / TableMark.AgeUnit.Ticks) + 1) : 0;
+        // An age that is too low does no harm, because a receiver keeps the highest one.
+        var limit = writer.Remaining >= TableMark.MaxSizeWithAge ? int.MaxValue : TableMark.MaxShortAge;
+        var age = Own is { IsInMemory: true } ? (int)Math.Min((Ages.GetAge(mark, Now).Ticks / TableMark.AgeUnit.Ticks) + 1, limit) : 0;
         TableMark.Write(ref writer, (int)MessageKind.TableMark, mark with { Age = age });
     }
 

@@ -7,7 +7,9 @@ namespace Gossip.Engine;
 /// <param name="Parent">The same for the table that it has replaced, or 0.</param>
 /// <param name="Ordinal">The number of its predecessors.</param>
 /// <param name="IsBorrowed">Whether the sender has no table, and repeats the mark of a member that has one.</param>
-/// <param name="Age">For a table without data directories: its age in <see cref="AgeUnit"/>s, from 1. Otherwise 0, and also in a packet without room.</param>
+/// <param name="Age">
+/// For a table without data directories: its age in <see cref="AgeUnit"/>s, from 1. Otherwise 0, and also if it is borrowed or from 0.13.
+/// </param>
 [WireMessage]
 internal readonly partial record struct TableMark(
     [Field(1, IsFixed = true)] ulong Table,
@@ -16,8 +18,10 @@ internal readonly partial record struct TableMark(
     [Field(4)] bool IsBorrowed = false,
     [Field(5)] int Age = 0)
 {
-    /// <summary>The most bytes that a mark takes in a packet, without its age.</summary>
+    /// <summary>The most bytes that a mark takes in a packet, with an age of up to <see cref="MaxShortAge"/>.</summary>
     public const int MaxSize = 32;
+
+    public const int MaxShortAge = 127;
 
     public const int MaxSizeWithAge = MaxSize + 6;
 
