@@ -135,6 +135,11 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [Fact]
     [Long(IsPatient = true)]
     [Slow]
+    public Task Change_of_voters_that_a_minority_has_accepted_is_settled_at_once() => PlayAsync("operators 88040 1");
+
+    [Fact]
+    [Long(IsPatient = true)]
+    [Slow]
     public Task Lost_bid_of_a_takeover_costs_no_lock() => PlayAsync("outages 45 1");
 
     [Fact]

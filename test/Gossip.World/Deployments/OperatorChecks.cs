@@ -76,6 +76,11 @@ internal sealed class OperatorChecks(NodeWorld world, Deployment cluster, bool h
                 return $"a call of {instance} fails: {e.Message}";
             }
 
+            if (instance.Node.TableOrNull!.Agreement.Engine.HoldsUndecidedSeal)
+            {
+                return $"{instance} is Healthy with half a change of the voters";
+            }
+
             var table = await instance.Node.GetTableStatusAsync();
             foreach (var voters in new[] { table.Voters, table.Coordination!.Voters })
             {

@@ -28,7 +28,7 @@ internal static class UsualRates
         },
         ["operators"] = new()
         {
-            [Excuse.MemoryLost] = 235,
+            [Excuse.MemoryLost] = 300,
             [Excuse.SuccessorLacksWrites] = 30,
         },
         ["pods"] = new()

@@ -9,7 +9,16 @@ namespace Gossip.Agreement;
 /// </remarks>
 internal sealed class UnopenedEpoch(AgreementContext context, EpochFollower follower)
 {
-    public bool NeedsPeriodicCheck => HoldsSealOfCurrentEpoch;
+    /// <summary>How long a change of the voters may take before a voter asks what has become of it.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private Instant _askAt = Instant.Never;
+
+    public bool NeedsPeriodicCheck => HoldsSealOfCurrentEpoch || HoldsUndecidedSeal;
+
+    /// <summary>Whether this node's acceptor has accepted a change of the voters, and the node has not heard that it was decided.</summary>
+    public bool HoldsUndecidedSeal =>
+        context.Acceptor is { Value: { IsSealed: true, Configuration.Epoch: > 0 }, IsVoter: true } && context.Client.Register == context.Acceptor.Register;
 
     /// <summary>Whether this node's acceptor has the last value of the previous epoch, and has not heard that the current one has opened.</summary>
     private bool HoldsSealOfCurrentEpoch => context.Acceptor is { Value: { IsSealed: true, Configuration.Epoch: > 0 } held, IsVoter: true }
@@ -17,6 +26,7 @@ internal sealed class UnopenedEpoch(AgreementContext context, EpochFollower foll
 
     public void Check(Instant now)
     {
+        SettleUndecidedSeal(now);
         if (context.Proposer.OpeningValue is { } opening)
         {
             FollowIfUnreachable(now, opening);
@@ -25,6 +35,19 @@ internal sealed class UnopenedEpoch(AgreementContext context, EpochFollower foll
         {
             // A new voter that returns without a copy does not know the old voters, so it could not open the epoch itself.
             context.Proposer.ReturnToSealedEpoch(now, context.Acceptor.Register, context.Acceptor.Value!.Configuration);
+        }
+    }
+
+    /// <summary>
+    /// Reads pass a change that only a minority has accepted. The next round could complete it much later, when its voters are gone. So a round is made now.
+    /// </summary>
+    private void SettleUndecidedSeal(Instant now)
+    {
+        _askAt = HoldsUndecidedSeal ? Instant.Min(_askAt, now + Patience) : Instant.Never;
+        if (now >= _askAt && context.IsQuorate)
+        {
+            _askAt = now + Patience;
+            context.Client.Change(now, CoordinatorTakeover.InternalTicket, default, _askAt);
         }
     }
 
