@@ -85,7 +85,8 @@ internal sealed class OperatorChecks(NodeWorld world, Deployment cluster, bool h
             foreach (var voters in new[] { table.Voters, table.Coordination!.Voters })
             {
                 var hosts = voters.Select(static voter => $"{voter.Address?.Address}").ToList();
-                var isSpread = Machines.Count < 3 || hosts.CountBy(static host => host).All(pair => pair.Value * 2 < hosts.Count);
+                var canSpread = Machines.Count >= 3 && Machines.Sum(machine => Math.Min(machine.Count, hosts.Count / 2)) >= hosts.Count;
+                var isSpread = !canSpread || hosts.CountBy(static host => host).All(pair => pair.Value * 2 < hosts.Count);
                 if (!isSpread || voters.Any(static voter => voter.State != TableVoterState.Serving))
                 {
                     return $"{instance} is Healthy with the voters {string.Join(", ", voters)}";
