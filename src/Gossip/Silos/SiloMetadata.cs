@@ -12,6 +12,9 @@ internal static class SiloMetadata
     public const string Starting = "starting";
     public const string Stopping = "stopping";
 
+    /// <summary>Exists until the silo's start has succeeded. That includes its startup tasks, which run while its handlers are open.</summary>
+    public const string StartingKey = "orleans.starting";
+
     /// <summary>Exists while the silo is cordoned. It has one of the next three texts, which only operators need.</summary>
     public const string CordonKey = "orleans.cordon";
 
@@ -31,6 +34,8 @@ internal static class SiloMetadata
     public static bool IsPaused(ClusterMember member) => member.Metadata.ContainsKey(PausedKey);
 
     public static bool IsStarting(ClusterMember member) => TextOf(member, PausedKey) == Starting;
+
+    public static bool MayFailToStart(ClusterMember member) => member.Metadata.ContainsKey(StartingKey) || IsStarting(member);
 
     public static bool IsStopping(ClusterMember member) => member.State == MemberState.Leaving || TextOf(member, PausedKey) == Stopping;
 

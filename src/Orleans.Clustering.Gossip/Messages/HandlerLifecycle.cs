@@ -11,7 +11,11 @@ internal sealed partial class HandlerLifecycle(
     GossipNode node, OrleansMessageHost handlers, IOptions<GossipClusteringOptions> options, SafeLogger<HandlerLifecycle> logger)
     : ILifecycleParticipant<ISiloLifecycle>, ILifecycleParticipant<IClusterClientLifecycle>
 {
-    public void Participate(ISiloLifecycle lifecycle) => Subscribe(lifecycle);
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        Subscribe(lifecycle);
+        lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.Last, AnnounceStartAsync);
+    }
 
     public void Participate(IClusterClientLifecycle lifecycle) => Subscribe(lifecycle);
 
@@ -37,6 +41,10 @@ internal sealed partial class HandlerLifecycle(
         handlers.Open(node);
         return AnnounceAsync(() => node.UpdateAsync(static update => update.Delete(SiloMetadata.PausedKey), cancellationToken));
     }
+
+    private Task AnnounceStartAsync(CancellationToken cancellationToken) => options.Value.Metadata.ContainsKey(SiloMetadata.StartingKey)
+        ? AnnounceAsync(() => node.UpdateAsync(static update => update.Delete(SiloMetadata.StartingKey), cancellationToken))
+        : Task.CompletedTask;
 
     private async Task CloseAsync(CancellationToken cancellationToken)
     {
