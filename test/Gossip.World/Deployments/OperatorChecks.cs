@@ -85,7 +85,8 @@ internal sealed class OperatorChecks(NodeWorld world, Deployment cluster, bool h
             foreach (var voters in new[] { table.Voters, table.Coordination!.Voters })
             {
                 var hosts = voters.Select(static voter => $"{voter.Address?.Address}").ToList();
-                var canSpread = Machines.Count >= 3 && Machines.Sum(machine => Math.Min(machine.Count, hosts.Count / 2)) >= hosts.Count;
+                var lacksNodes = hosts.Count == 5 && Machines.Sum(static machine => Math.Min(machine.Count, 2)) < 5;
+                var canSpread = Machines.Count >= 3 && !lacksNodes;
                 var isSpread = !canSpread || hosts.CountBy(static host => host).All(pair => pair.Value * 2 < hosts.Count);
                 if (!isSpread || voters.Any(static voter => voter.State != TableVoterState.Serving))
                 {
