@@ -38,7 +38,7 @@ internal static class Crowds
     private static async Task RunAsync(string side, int count, SiloSettings[] settings, CancellationToken cancellationToken)
     {
         var silos = Array.ConvertAll(settings[..Silos], static silo => SiloHost.Build(silo, logs: false));
-        var clients = Enumerable.Range(0, count).Select(_ => BuildClient(settings[0])).ToArray();
+        var clients = Enumerable.Range(0, count).Select(_ => ClientHost.Build(settings[0])).ToArray();
         try
         {
             await Task.WhenAll(silos.Select(silo => silo.StartAsync(cancellationToken)));
@@ -92,31 +92,5 @@ internal static class Crowds
     {
         await Task.WhenAll(hosts.Select(static host => host.StopAsync(CancellationToken.None)));
         Array.ForEach(hosts, static host => host.Dispose());
-    }
-
-    private static IHost BuildClient(SiloSettings silo)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.ClearProviders();
-        builder.UseOrleansClient(client =>
-        {
-            client.Configure<ClusterOptions>(options =>
-            {
-                options.ClusterId = silo.ClusterId;
-                options.ServiceId = SiloHost.ServiceId;
-            });
-            if (silo.Redis is { } redis)
-            {
-                client.UseRedisClustering(options => options.ConfigurationOptions = ConfigurationOptions.Parse(redis));
-                return;
-            }
-
-            client.UseGossipClustering(options =>
-            {
-                options.EncryptionKeys.Add(silo.Key!);
-                Array.ForEach(silo.Seeds, options.Seeds.Add);
-            });
-        });
-        return builder.Build();
     }
 }

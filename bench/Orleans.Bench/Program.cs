@@ -65,9 +65,10 @@ switch (args)
         return await Starts.MeasureAsync(count, ended.Token);
     default:
         await Console.Error.WriteLineAsync("""
-            compare RUNS [kill] [container] [pause] [host] [tuned] [votes] [votes-tuned] [start]
+            compare RUNS [kill] [container] [pause] [host] [tuned] [votes] [votes-tuned] [others] [start]
                              failures and starts beside Redis clustering; needs root. With beside- before a failure, our silos call AddGossip.
-                             In the rows with votes, only ours have DeathVotes, and with -tuned the peer has Orleans' switch
+                             In the rows with votes, only ours have DeathVotes, and with -tuned the peer has Orleans' switch.
+                             The row others counts the failed calls that do not need a lost host
             messages ROUNDS  a message to five silos beside a grain service without and with TLS, in several shapes; needs root
             sizes ROUNDS     large messages to three silos beside the same peers; needs root
             filters ROUNDS   a message to five silos with a call filter, beside a grain service with that filter; needs root

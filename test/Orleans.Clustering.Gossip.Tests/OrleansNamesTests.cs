@@ -22,6 +22,13 @@ public sealed class OrleansNamesTests
     }
 
     [Fact]
+    public void Gateways_of_a_client_keep_their_names()
+    {
+        Assert.True(OrleansGateways.AreNamesKnown);
+        Assert.True(GatewayBuckets.AreNamesKnown);
+    }
+
+    [Fact]
     public void State_of_a_grain_keeps_its_name() =>
         Assert.NotNull(typeof(Grain<object>).GetProperty("State", BindingFlags.Instance | BindingFlags.NonPublic));
 

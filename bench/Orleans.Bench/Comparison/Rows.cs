@@ -39,7 +39,7 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         ["beside-votes-tuned"] = new(Failure.LostHost) { KeepsRedis = true, HasDeathVotes = true, IgnoresConnections = true },
     };
 
-    public static string[] Names { get; } = [.. Failures.Keys, "start", "tag"];
+    public static string[] Names { get; } = [.. Failures.Keys, "others", "beside-others", "start", "tag"];
 
     public async Task<int> MeasureAsync(IEnumerable<string> names)
     {
@@ -49,6 +49,8 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
             await (name switch
             {
                 "start" => CompareAsync("ten silos start, until each sees all as active, s", (isPeer, _) => StartAsync(isPeer)),
+                "others" or "beside-others" => CompareAsync(
+                    $"{name}, failed of 3000 calls that do not need the lost host", (isPeer, run) => CountFailedCallsAsync(name != "others", isPeer, run)),
                 "tag" => MessageRows.MeasureAsync(runs * RoundsOfEachRun, cancellationToken),
                 _ => CompareAsync($"{name}, until all grains answer, s", (isPeer, run) => MeasureFailureAsync(Failures[name], isPeer, run)),
             });
@@ -72,12 +74,28 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
             throw new InvalidOperationException("A silo got no grain, so its failure would show nothing. Measure again.");
         }
 
-        await Task.Delay(Rest + TimeSpan.FromSeconds(5 * Random.Shared.NextDouble()), cancellationToken); // at a random phase of Orleans' probes
+        await RestAsync();
         var clock = Stopwatch.StartNew();
         await InflictAsync(row.Failure, site, site.Silos[victim]);
         await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains);
         return clock.Elapsed.TotalSeconds;
     }
+
+    private async Task<double> CountFailedCallsAsync(bool keepsRedis, bool isPeer, int run)
+    {
+        var victim = run % (FailingSilos - 1);
+        await using var site = await Site.CreateAsync();
+        site.AddsGossip = keepsRedis && !isPeer;
+        await site.StartAsync(FailingSilos, usesRedis: keepsRedis || isPeer, victim, cancellationToken);
+        var caller = site.Silos[^1];
+        await caller.AskAsync<int>(Verb.PrepareBystanders, cancellationToken, await site.Silos[victim].AskAsync<string>(Verb.Address, cancellationToken));
+        await RestAsync();
+        await InflictAsync(Failure.LostHost, site, site.Silos[victim]);
+        return await caller.AskAsync<int>(Verb.CallBystanders, cancellationToken);
+    }
+
+    /// <summary>Ends at a random phase of Orleans' probes.</summary>
+    private Task RestAsync() => Task.Delay(Rest + TimeSpan.FromSeconds(5 * Random.Shared.NextDouble()), cancellationToken);
 
     private async Task InflictAsync(Failure failure, Site site, SiloProcess victim)
     {

@@ -89,6 +89,15 @@ internal static class Verb
     /// <summary>Calls a number of grains until each has answered, and returns the number of their silos.</summary>
     public const string CallAll = "call-all";
 
+    /// <summary>Returns the silo's address.</summary>
+    public const string Address = "address";
+
+    /// <summary>Prepares calls that do not need the silo with an address.</summary>
+    public const string PrepareBystanders = "prepare-bystanders";
+
+    /// <summary>Makes those calls, and returns how many failed.</summary>
+    public const string CallBystanders = "call-bystanders";
+
     /// <summary>Calls new grains of a class, and returns the seconds.</summary>
     public const string CallNew = "call-new";
 

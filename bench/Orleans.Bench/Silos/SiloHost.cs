@@ -73,6 +73,7 @@ internal static class SiloHost
         });
 
         // Added after Orleans, so that it starts when the silo is running.
+        builder.Services.AddSingleton(settings).AddSingleton<Comparison.Bystanders>();
         builder.Services.AddSingleton<DeathWatch>().AddHostedService(static services => services.GetRequiredService<DeathWatch>());
         return builder.Build();
     }

@@ -48,12 +48,14 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         var members = Task.WhenAll(listed.Select(member => ReadMemberAsync(node, member, explained.Contains(member.Id), cancellationToken)));
         var locks = ListLocksAsync(node, table, cancellationToken);
         var silos = RefreshSilosAsync(node, table, cancellationToken);
-        await Task.WhenAll(members, locks, silos).ConfigureAwait(false);
+        var silences = node.Messages.HostLink.FindSilentSilosAsync(cancellationToken);
+        await Task.WhenAll(members, locks, silos, silences).ConfigureAwait(false);
 
         var held = await locks.ConfigureAwait(false);
         var (topics, hasMoreTopics) = DashboardTopic.List(node.Topics, view);
         var areSilosOfTable = SiloMembers.IsMembership(_silos, view);
         var living = node.Messages.HostLink.Silos; // read once, so that the statuses and the cordons agree
+        var listedSilos = SiloMembers.WithCordons(areSilosOfTable ? _silos : SiloMembers.List(view, living), living);
         return state with
         {
             Members = [.. await members.ConfigureAwait(false)],
@@ -62,7 +64,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
             AreLocksKnown = held is not null,
             AreSilosCurrent = !areSilosOfTable || await silos.ConfigureAwait(false),
             AreSilosOfGossip = !areSilosOfTable,
-            Silos = DashboardSilo.List(SiloMembers.WithCordons(areSilosOfTable ? _silos : SiloMembers.List(view, living), living)),
+            Silos = DashboardSilo.List(SiloMembers.WithSilences(listedSilos, await silences.ConfigureAwait(false))),
             Topics = topics,
             HasMoreTopics = hasMoreTopics,
         };

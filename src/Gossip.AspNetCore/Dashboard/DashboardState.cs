@@ -102,7 +102,7 @@ internal sealed record DashboardLock(string Name, string Id, string Holder, stri
 }
 
 /// <summary>An Orleans silo. Its address has no generation, and a silo whose row is unreadable has an empty name.</summary>
-internal sealed record DashboardSilo(string Name, string Status, string Address, string? Cordon)
+internal sealed record DashboardSilo(string Name, string Status, string Address, string? Cordon, string? Silence = null)
 {
     public static ImmutableArray<DashboardSilo> List(IEnumerable<SiloEntry> silos) =>
     [
@@ -110,7 +110,8 @@ internal sealed record DashboardSilo(string Name, string Status, string Address,
             DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength),
             silo.Status,
             DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),
-            CordonOf(silo))),
+            CordonOf(silo),
+            silo.Silence)),
     ];
 
     private static string? CordonOf(SiloEntry silo) => silo switch

@@ -44,9 +44,15 @@ internal static class SilosVerb
     private static async Task ListAsync(Call call, GossipNode node, List<SiloEntry> rows)
     {
         var view = await SiloWait.GetViewAsync(call, node, rows);
-        var silos = SiloFinder.List(rows, view);
+        var silent = await node.Messages.HostLink.FindSilentSilosAsync(call.Token);
+        List<SiloEntry> silos = [.. SiloMembers.WithSilences(SiloFinder.List(rows, view), silent)];
         Print(call, silos);
-        if (silos.Exists(static silo => silo.IsCordonUnknown))
+        foreach (var silo in silent)
+        {
+            call.Output.Hint(silo.ToString());
+        }
+
+        if (silos.Exists(static silo => silo is { IsCordonUnknown: true, Silence: null }))
         {
             call.Output.Hint("A silo's cordon is unknown while gossip cannot reach it. Check that the silo is running, and run `gossip doctor`.");
         }

@@ -42,6 +42,9 @@ internal sealed class RoutingSnapshot
     /// <summary>The members whose silos have neither left nor been declared dead.</summary>
     public IReadOnlyList<ClusterMember> LivingSilos => field ??= [.. View.Present.Where(member => StateOf(member) is { IsSilo: true, IsGone: false })];
 
+    /// <summary>The silos that senders wait for, although gossip calls them dead.</summary>
+    public IReadOnlyList<ClusterMember> SilentSilos => field ??= [.. View.Members.Where(IsSilent)];
+
     /// <summary>Gets the routing state of a member of <see cref="View"/>.</summary>
     public RoutingState StateOf(ClusterMember member) => _silos is not null && _silos.TryGetValue(member.Id, out var state) ? state : default;
 
@@ -60,15 +63,13 @@ internal sealed class RoutingSnapshot
         return null;
     }
 
-    /// <summary>Gets the addresses of the silos that senders wait for, although gossip calls them dead or has not found them.</summary>
-    public IReadOnlyList<string> ListUnreached()
-    {
-        var silent = View.Present.Where(member => StateOf(member).Serves && ByGossip.View.Find(member.Id) is not { IsPresent: true });
-        return [.. silent.Select(static silo => SiloMetadata.AddressOf(silo) ?? silo.Name), .. Unfound.Select(static silo => silo.Address)];
-    }
+    /// <summary>Gets a node if it is one of the <see cref="SilentSilos"/>.</summary>
+    public ClusterMember? FindSilent(NodeInstance node) => View.Find(node.Id) is { } member && member.Instance == node && IsSilent(member) ? member : null;
 
     /// <summary>Names a node in an error. A silo gets its address too, because Orleans' log knows it by that.</summary>
     public string Describe(NodeInstance node) => View.Find(node.Id) is { } member && SiloMetadata.AddressOf(member) is { } address
         ? $"silo {UntrustedText.Clean(address)} (node {node})"
         : $"node {node}";
+
+    private bool IsSilent(ClusterMember member) => member.IsPresent && StateOf(member).IsSilent;
 }

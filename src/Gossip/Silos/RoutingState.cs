@@ -36,6 +36,9 @@ internal readonly struct RoutingState(SiloState? state, bool isCordoned)
     /// <summary>Whether gossip has declared the silo dead, and only a client's copy of Orleans' membership, which is seconds old, still lists it.</summary>
     public bool IsPresumedDead { get; init; }
 
+    /// <summary>Whether gossip calls the silo dead, while it <see cref="Serves"/> in Orleans' membership.</summary>
+    public bool IsSilent { get; init; }
+
     public bool IsCordoned => isCordoned;
 
     public bool IsGone => state == SiloState.Gone;
@@ -48,7 +51,7 @@ internal readonly struct RoutingState(SiloState? state, bool isCordoned)
             return Preference.Ending;
         }
 
-        if (member.State != MemberState.Alive)
+        if (member.State != MemberState.Alive || member.IsSuspected)
         {
             return Preference.Doubtful;
         }

@@ -13,9 +13,10 @@ internal sealed class SiloMemory
 
     /// <summary>Records the silos of a view.</summary>
     /// <returns>The view's members with the silos that it has forgotten, and the active silos that no view has had. Both are ordered by id.</returns>
-    public (List<ClusterMember> Members, ImmutableArray<UnfoundSilo> Unfound) Update(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership)
+    public (List<ClusterMember> Members, ImmutableArray<UnfoundSilo> Unfound) Update(
+        ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership, DateTimeOffset now)
     {
-        var forgotten = RecordAndFindForgotten(view, membership);
+        var forgotten = RecordAndFindForgotten(view, membership, now);
         var unfound = membership.Where(row => row.Value == MessageHostState.Active && !_byAddress.ContainsKey(row.Key))
             .Select(static row => new UnfoundSilo(row.Key, IsActive: true))
             .OrderBy(static silo => silo.Instance.Id);
@@ -49,7 +50,7 @@ internal sealed class SiloMemory
     private static bool IsReturning(ClusterMember member, ClusterMember remembered) =>
         member is { IsPresent: true, AwaitsMetadata: true } && member.Instance == remembered.Instance;
 
-    private List<ClusterMember> RecordAndFindForgotten(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership)
+    private List<ClusterMember> RecordAndFindForgotten(ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership, DateTimeOffset now)
     {
         var before = _byAddress;
         _byAddress = new(StringComparer.Ordinal);
@@ -81,7 +82,7 @@ internal sealed class SiloMemory
             var mayLive = membership.TryGetValue(address, out var state) ? state != MessageHostState.Dead : _awaitingCopy.Contains(address);
             if (mayLive)
             {
-                var silo = last.State == MemberState.Left ? last : last with { State = MemberState.Dead };
+                var silo = last.State == MemberState.Left ? last : last with { State = MemberState.Dead, SilentSince = last.SilentSince ?? now };
                 _byAddress[address] = silo;
                 forgotten.Add(silo);
             }

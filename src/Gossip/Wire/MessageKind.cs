@@ -38,6 +38,9 @@ internal enum MessageKind
     TableMark = 17,
     TableCall = 18,
 
+    // A member's suspicions, for the client that polls it.
+    ContactSuspicion = 19,
+
     // User messages.
     Envelope = 32,
     Receipt = 33,

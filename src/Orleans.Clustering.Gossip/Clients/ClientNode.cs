@@ -3,12 +3,13 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Ties the gossip node to the lifetime of an Orleans client. Orleans begins that lifecycle when the client has connected to a gateway.</summary>
-internal sealed class ClientNode(GossipNode node, NodeStop stop, TableMode table, ClientMembership membership, AddressWatch addresses)
+internal sealed class ClientNode(GossipNode node, NodeStop stop, TableMode table, ClientMembership membership, AddressWatch addresses, GatewayWatch gateways)
     : ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver, IDisposable
 {
     private readonly NodeStart _start = new(node, () => node.StartAsync());
     private readonly CancellationTokenSource _stopping = new();
     private Task _following = Task.CompletedTask;
+    private Task _watching = Task.CompletedTask;
 
     /// <summary>Fires when the client stops, or is disposed.</summary>
     public CancellationToken Stopping => _stopping.Token;
@@ -30,12 +31,14 @@ internal sealed class ClientNode(GossipNode node, NodeStop stop, TableMode table
             await StartAsync(cancellationToken).ConfigureAwait(false);
             _following = membership.FollowAsync(_stopping.Token);
         }
+
+        _watching = gateways.RunAsync(_stopping.Token);
     }
 
     public async Task OnStop(CancellationToken cancellationToken = default)
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_following, _watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await stop.RequestAsync(node, cancellationToken).ConfigureAwait(false);
     }
 

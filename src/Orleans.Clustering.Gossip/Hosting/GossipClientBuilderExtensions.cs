@@ -31,6 +31,8 @@ public static class GossipClientBuilderExtensions
             static (provider, cancellationToken) => provider.GetRequiredService<ClientNode>().StartAsync(cancellationToken),
             static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
         services.AddSingleton<ClientNode>().AddSingleton<ClientStartup>().AddSingleton<ClientMembership>().AddSingleton<MembershipCopies>();
+        services.AddSingleton<GatewayWatch>();
+        services.Insert(0, Default<TypeManagementOptions>(ShortenTypeMapRefreshInterval));
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<ClientNode>());
         services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>, TableMode>(ChooseRole);
         services.AddSingleton<IConfigurationValidator, ClusteringOptionsValidator>();
@@ -69,9 +71,7 @@ public static class GossipClientBuilderExtensions
     {
         var services = builder.AddGossip().Services;
         ProviderChoice.Of(services).AddOurs<IGatewayListProvider, GossipGatewayListProvider>(isRequested: true);
-
-        // First, so that the user's own value wins.
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<GatewayOptions>>(new ConfigureOptions<GatewayOptions>(ShortenGatewayRefreshPeriod)));
+        services.Insert(0, Default<GatewayOptions>(ShortenGatewayRefreshPeriod));
         return builder;
     }
 
@@ -94,6 +94,13 @@ public static class GossipClientBuilderExtensions
         configure(builder.UseGossipClustering().Services.AddOptions<GossipClusteringOptions>());
         return builder;
     }
+
+    /// <summary>Insert it first, so that the user's own value wins.</summary>
+    private static ServiceDescriptor Default<TOptions>(Action<TOptions> configure)
+        where TOptions : class => ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(new ConfigureOptions<TOptions>(configure));
+
+    /// <summary>With Orleans' default, a client cannot call the grains of a new kind of silo for a minute. A gateway answers from its memory.</summary>
+    private static void ShortenTypeMapRefreshInterval(TypeManagementOptions options) => options.TypeMapRefreshInterval = TimeSpan.FromSeconds(4);
 
     private static void ChooseRole(GossipClusteringOptions options, IEnumerable<GossipApplicationPart> parts, TableMode mode)
     {

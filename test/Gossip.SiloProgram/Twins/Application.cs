@@ -11,6 +11,7 @@ internal sealed class Application(IHost[] hosts)
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     private volatile int _round;
+    private volatile int _roundOfVisits = -1;
     private volatile Task _messageHold = Task.CompletedTask;
 
     private SiloObserver? Observer => hosts[0].Services.GetService<SiloObserver>();
@@ -26,10 +27,16 @@ internal sealed class Application(IHost[] hosts)
         var shutdown = Task.WhenAll(hosts.Select(static host => host.WaitForShutdownAsync()));
         var stopping = hosts[0].Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var callers = hosts.Select(static host => new Caller(host.Services)).ToList();
+        var visitors = hosts.Select(static host => new Visitor(host.Services)).ToList();
         while (!stopping.IsCancellationRequested)
         {
-            await PrintStatusAsync(callers, reads.Count);
+            await PrintStatusAsync(callers, visitors, reads.Count);
             callers.ForEach(BeginTraffic);
+            if (_roundOfVisits == _round)
+            {
+                visitors.ForEach(visitor => _ = visitor.VisitAsync(_round));
+            }
+
             await Task.Delay(Period);
         }
 
@@ -61,10 +68,11 @@ internal sealed class Application(IHost[] hosts)
         }
     }
 
-    private async Task PrintStatusAsync(List<Caller> callers, long reads)
+    private async Task PrintStatusAsync(List<Caller> callers, List<Visitor> visitors, long reads)
     {
         var view = Observer is { } observer ? await observer.DescribeAsync(_round) : null;
-        var status = new Status(view, [.. callers.Select(static caller => caller.Traffic)], reads, Bursts?.Ended ?? []);
+        var visits = visitors.SelectMany(visitor => visitor.VisitsOf(_round));
+        var status = new Status(view, [.. callers.Select(static caller => caller.Traffic)], reads, Bursts?.Ended ?? [], [.. visits]);
         Console.WriteLine(Protocol.StatusPrefix + JsonSerializer.Serialize(status, StatusJson.Default.Status));
     }
 
@@ -78,6 +86,9 @@ internal sealed class Application(IHost[] hosts)
             {
                 case Command.BeginRound:
                     _round = number;
+                    break;
+                case Command.Visit:
+                    _roundOfVisits = number;
                     break;
                 case Command.HoldMessages:
                     _messageHold = Task.Delay(TimeSpan.FromSeconds(number));

@@ -29,6 +29,9 @@ internal enum Command
     /// <summary>Calls the grains of the round with this number, and sends messages.</summary>
     BeginRound,
 
+    /// <summary>Makes one <see cref="Visit"/> a second during the round with this number.</summary>
+    Visit,
+
     /// <summary>Sends no message for this number of seconds.</summary>
     HoldMessages,
 
@@ -94,7 +97,10 @@ internal static class Protocol
 }
 
 /// <summary>The state of a process, which it prints each second after its start. <c>Reads</c> counts its reads from the voters.</summary>
-internal sealed record Status(SiloView? Silo, Traffic[] Traffic, long Reads, Burst[] Bursts);
+internal sealed record Status(SiloView? Silo, Traffic[] Traffic, long Reads, Burst[] Bursts, Visit[] Visits);
+
+/// <summary>A call that any silo could have answered. <c>Silo</c> is null if it failed.</summary>
+internal sealed record Visit(int Round, TimeSpan Began, string? Silo);
 
 /// <summary>The jobs of one command, which have all ended, and the first error among them.</summary>
 internal sealed record Burst(int Round, JobKind Kind, int Failed, string? Error);

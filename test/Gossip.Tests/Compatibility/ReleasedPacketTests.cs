@@ -44,7 +44,7 @@ public sealed class ReleasedPacketTests
                 .Except(
                     [
                         MessageKind.None, MessageKind.Event, MessageKind.Lane, MessageKind.Skipped,
-                        MessageKind.Datagram, MessageKind.TableMark, MessageKind.TableCall,
+                        MessageKind.Datagram, MessageKind.TableMark, MessageKind.TableCall, MessageKind.ContactSuspicion,
                     ])
                 .Where(kind => kind <= LastReleased)
                 .Order(),

@@ -12,6 +12,7 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
     private TimeSpan? _deadAfter;
     private TroubleException? _trouble;
     private string? _messageTrouble;
+    private SilenceCheck? _silence;
 
     /// <summary>Activates the grains of this round.</summary>
     public async Task PrepareAsync()
@@ -46,6 +47,7 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
             Trouble = _trouble?.Message,
             MessageTrouble = _messageTrouble,
             FailedJobs = [.. FindFailedJobs()],
+            CallsToSilent = [.. _silence?.FindCallsToSilent() ?? []],
             Reads = reads - _earlierReads,
             HasLostMajority = _trouble is LostMajorityException,
         };
@@ -54,6 +56,8 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
     private async Task SufferAsync()
     {
         cluster.Note($"{fault} begins");
+        _silence = SilenceCheck.Applies(cluster, fault) ? new SilenceCheck(cluster, fault) : null;
+        await (_silence?.BeginAsync() ?? Task.CompletedTask);
         var player = new FaultPlayer(cluster, fault);
         await player.PlayAsync();
         _deadAfter = player.DeadAfter;
@@ -64,6 +68,7 @@ internal sealed class ClusterRound(TwinCluster cluster, Fault fault)
         cluster.Note("all calls work");
         if (cluster.HasMessages)
         {
+            await (_silence?.WaitForReturnAsync() ?? Task.CompletedTask);
             await CheckMessagesAsync(calm);
         }
     }

@@ -127,7 +127,7 @@ internal sealed class TwinCluster(TwinScene scene, Way way, string folder) : IAs
         yield return $"--Address={machine.Address}";
         yield return $"--Redis={RoutedNetwork.RouterAddress}";
         yield return $"--Gossip:EncryptionKeys:0={key}";
-        var ofClients = way == Way.Alone ? [] : scene.Detection.SettingsOfClientsBeside;
+        var ofClients = way == Way.Redis ? scene.Detection.SettingsOfPlainClients : [];
         foreach (var setting in role == Role.Silo ? scene.Detection.Settings : ofClients)
         {
             yield return setting;

@@ -10,8 +10,8 @@ internal sealed record DetectionSetup(string Name, params string[] Settings)
 
     public static DetectionSetup Recommended { get; } = WithDeathVotes("3s");
 
-    /// <summary>What the manual adds on clients that read their gateways from a database. They would keep a lost one for a minute.</summary>
-    public string[] SettingsOfClientsBeside => Settings.Length == 0 ? [] : [$"--{Protocol.GatewayRefresh}=00:00:02"];
+    /// <summary>What the manual adds on clients without this library. They would keep a lost one for a minute.</summary>
+    public string[] SettingsOfPlainClients => Settings.Length == 0 ? [] : [$"--{Protocol.GatewayRefresh}=00:00:02"];
 
     /// <summary>Reads <c>defaults</c>, <c>switch</c>, or a time for <c>DeathVotes</c>.</summary>
     public static DetectionSetup Parse(string text) => Array.Find([Defaults, OrleansSwitch], setup => setup.Name == text) ?? WithDeathVotes(text);

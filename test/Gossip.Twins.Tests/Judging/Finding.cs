@@ -9,6 +9,7 @@ internal enum Harm
     NotHealed,
     MessagesFail,
     JobsFail,
+    CallsToSilent,
     ManyReads,
 
     /// <summary>The control has not started well, not done its jobs or not healed, so the scene shows nothing.</summary>

@@ -27,6 +27,9 @@ internal sealed record RoundResult
     /// <summary>Gets the failures in bursts: of messages in our cluster, and of grain calls in the control.</summary>
     public IReadOnlyList<string> FailedJobs { get; init; } = [];
 
+    /// <summary>Gets the new grains and the calls of clients that went to a silo long after it had fallen silent.</summary>
+    public IReadOnlyList<string> CallsToSilent { get; init; } = [];
+
     public long Reads { get; init; }
 
     /// <summary>Whether the fault has taken half of the voters or more for good.</summary>
@@ -37,7 +40,7 @@ internal sealed record RoundResult
 
     public override string ToString()
     {
-        var harm = $"{Lost.Count} lost, {Votes.Count} votes, {Overlap.TotalSeconds:0.#} s twice, {Reads} reads";
+        var harm = $"{Lost.Count} lost, {Votes.Count} votes, {Overlap.TotalSeconds:0.#} s twice, {Reads} reads, {CallsToSilent.Count} calls to a silent silo";
         return DeadAfter is { } time ? $"{harm}, dead after {time.TotalSeconds:0} s" : harm;
     }
 }

@@ -80,6 +80,11 @@ internal static class TwinComparison
             yield return new Finding(Harm.JobsFail, string.Join(", ", ours.FailedJobs));
         }
 
+        if (ours.CallsToSilent.Count > 0)
+        {
+            yield return new Finding(Harm.CallsToSilent, string.Join(", ", ours.CallsToSilent));
+        }
+
         var allowedReads = (ReadFactor * control.Reads) + (SpareReadsOfSilo * scene.Silos) + (SpareReadsOfClient * Protocol.Clients);
         if (ours.Reads > allowedReads)
         {

@@ -31,6 +31,7 @@ public sealed class TwinComparisonTests
         Assert.Equal([Harm.GrainTwice], Failures(new() { Overlap = TimeSpan.FromMilliseconds(1) }, Unharmed));
         Assert.Equal([Harm.NotHealed], Failures(new() { Trouble = Ruined.Trouble }, Unharmed));
         Assert.Equal([Harm.MessagesFail], Failures(new() { MessageTrouble = Ruined.MessageTrouble }, Unharmed));
+        Assert.Equal([Harm.CallsToSilent], Failures(new() { CallsToSilent = ["a after 20 s"] }, Unharmed));
         Assert.Equal([Harm.ManyReads], Failures(new() { Reads = Ruined.Reads }, Unharmed));
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Gossip;
 using Gossip.Tests;
 using Gossip.Tests.Node;
@@ -124,12 +125,30 @@ public sealed class BesideToolTests : IAsyncDisposable
         await RunAsync(successor, "doctor");
     }
 
+    [Fact]
+    public async Task Silent_silo_is_explained_everywhere()
+    {
+        var silos = await StartAsync(2, initialNodes: 0);
+        var sentence = $@"The silo {silos[1].Address().ToParsableString()} \(node .+\) has been silent for \d+ s.*DeathVotes";
+
+        await silos[1].Get<GossipNode>().FallSilentAsync();
+
+        await silos[0].UntilHealthAsync(HealthStatus.Degraded, "has been silent");
+        await Awaiting.UntilAsync(() => _cluster.Warnings.Lines.Any(line => Regex.IsMatch(line, sentence)));
+        Assert.Matches($"(?s)Suspect +{silos[1].Address().Endpoint}.*{sentence}", await RunAsync(silos[0], "silos"));
+        Assert.Matches(sentence, await RunAsync(silos[0], "silos --json"));
+        var findings = await RunAsync(silos[0], "doctor", exitCode: 1);
+        Assert.Matches($"PROBLEM  member .*{sentence}", findings);
+        Assert.DoesNotMatch("firewall|AdvertiseAddress|same key", findings);
+        Assert.Contains(await ReadDashboardAsync(silos[0]), silo => Regex.IsMatch(silo, sentence));
+    }
+
     private static IEnumerable<string> Describe(JsonElement silos) =>
         silos.EnumerateArray()
-            .Select(static silo => $"{silo.GetProperty("address")} {silo.GetProperty("status")}{CordonOf(silo)}")
+            .Select(static silo => $"{silo.GetProperty("address")} {silo.GetProperty("status")}{TextOf(silo, "cordon")}{TextOf(silo, "silence")}")
             .Order(StringComparer.Ordinal);
 
-    private static string CordonOf(JsonElement silo) => silo.TryGetProperty("cordon", out var cordon) ? $" {cordon}" : "";
+    private static string TextOf(JsonElement silo, string name) => silo.TryGetProperty(name, out var text) ? $" {text}" : "";
 
     private static Task UntilServingAsync(IHost[] silos) => Awaiting.UntilAsync(() => silos.All(silo => silos.Length == silo.Get<GossipNode>().View.Present
         .Count(static member => member.Metadata.ContainsKey("orleans.silo") && !member.Metadata.ContainsKey(IMessageHost.PausedKey))));
@@ -164,6 +183,7 @@ public sealed class BesideToolTests : IAsyncDisposable
         return _cluster.AddSiloAsync(silo => silo.AddGossip(options =>
         {
             options.EncryptionKeys.Add(_key);
+            options.DeathVotes = DeathVotes.None; // a node that falls silent in this process closes its connections, as a crash does
             if (initialNodes > 0)
             {
                 options.Table!.InitialNodes = initialNodes;

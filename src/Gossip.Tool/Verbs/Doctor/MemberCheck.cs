@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Silos;
 
 namespace Gossip.Tool;
 
@@ -26,7 +27,10 @@ internal static class MemberCheck
         var dead = members.Where(static member => member.State == MemberState.Dead);
         var deaths = await Task.WhenAll(dead.Select(member => node.ExplainAsync(member.Id, cancellationToken)));
         var successors = Replacements.Find(members, [.. deaths.OfType<Explanation>()]);
-        return members.SelectMany(member => Examine(member, successors.GetValueOrDefault(member.Id), options))
+        var silent = await node.Messages.HostLink.FindSilentSilosAsync(cancellationToken);
+        return members.SelectMany(member => silent.FirstOrDefault(silo => silo.Address == SiloMetadata.AddressOf(member)) is { } silence
+                ? [new Finding(Subject(member), Verdict.Problem, silence.ToString())]
+                : Examine(member, successors.GetValueOrDefault(member.Id), options))
             .Concat(answers.Select(CompareClocks))
             .Concat(answers.Select(static answer => FindSlowDisk(Subject(answer.Member), answer.Activity)).OfType<Finding>())
             .Concat(DirectoryCheck.Run([.. answers.Select(static answer => (answer.Member, answer.Activity))]))

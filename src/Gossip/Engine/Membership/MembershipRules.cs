@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Engine;
 
@@ -128,6 +129,21 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
         {
             // A leaving member may stop answering before its final announcement arrives, so it gets a grace period. In this branch, the grace period has ended.
             SetDead(member, member.Incarnation, context.Self.Id, Now, "it stopped responding while it was leaving");
+        }
+    }
+
+    /// <summary>Writes as many of this node's suspicions as fit, for a client.</summary>
+    public void WriteSuspicions(ref WireWriter writer)
+    {
+        for (var i = 0; i < _suspects.Count; i++)
+        {
+            var end = writer.Position;
+            ContactSuspicion.Write(ref writer, (int)MessageKind.ContactSuspicion, new ContactSuspicion(_suspects[i].Instance));
+            if (writer.Overflowed)
+            {
+                writer.Rollback(end);
+                return;
+            }
         }
     }
 
@@ -361,6 +377,8 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
     {
         var before = member.State;
         Table.SetState(member, state, since);
+        var isSilent = state is MemberState.Suspect or MemberState.Dead;
+        member.SilentSince = isSilent ? member.SilentSince ?? context.Now.WallTime - (Now - since) : null;
         context.Outbox.ViewChanged = true;
         if (before != state)
         {

@@ -33,6 +33,10 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
     /// <summary>The name that Orleans has for the silo. Null if the row is unreadable, or if the silo has no row and has announced no name.</summary>
     public string? SiloName { get; init; }
 
+    /// <summary>The sentence about a <see cref="SilentSilo"/>, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Silence { get; init; }
+
     [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex AddressPattern { get; }
 

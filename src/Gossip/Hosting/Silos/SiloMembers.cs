@@ -43,6 +43,12 @@ internal static class SiloMembers
         return silos.Select(silo => silo.Status == "Dead" ? silo : WithCordon(silo, members[silo.Address].FirstOrDefault()));
     }
 
+    /// <summary>Marks the silent silos. Without Orleans' membership, a node has taken them for dead.</summary>
+    public static IEnumerable<SiloEntry> WithSilences(IEnumerable<SiloEntry> silos, IReadOnlyList<SilentSilo> silent) => silos.Select(
+        silo => silent.FirstOrDefault(other => other.Address == silo.Address) is { } silence
+            ? silo with { Status = silo.Status == "Dead" ? "Suspect" : silo.Status, Silence = silence.ToString(), IsCordonUnknown = silo.Cordon is null }
+            : silo);
+
     /// <summary>Adds the names of the silos' nodes, which no row of a table has.</summary>
     public static IEnumerable<SiloEntry> WithNodes(IEnumerable<SiloEntry> rows, ClusterView view)
     {

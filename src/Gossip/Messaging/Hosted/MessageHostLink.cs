@@ -12,6 +12,7 @@ internal sealed class MessageHostLink
     private readonly INodeContext _node;
     private readonly SiloRoster _roster;
     private readonly SiloSignals _signals;
+    private readonly SilenceRequests _silences;
     private readonly Func<CancellationToken, Task>? _beforeServing;
     private TaskCompletionSource _deathNotice = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -25,6 +26,8 @@ internal sealed class MessageHostLink
         var notices = new SiloNotices(node, _roster, subscriptions, requests.SendAsync);
         requests.Serve(notices);
         _signals = new SiloSignals(node, notices);
+        _silences = new SilenceRequests(messaging);
+        _silences.Serve();
     }
 
     /// <summary>The members whose silos have neither left nor been declared dead by Orleans. It is the same object until they change.</summary>
@@ -33,8 +36,8 @@ internal sealed class MessageHostLink
     /// <summary>The other members of the latest view that had any. A client that reaches none of them forgets them at once.</summary>
     public IEnumerable<ClusterMember> LatestMembers => _roster.LatestMembers;
 
-    /// <inheritdoc cref="RoutingSnapshot.ListUnreached"/>
-    internal IReadOnlyList<string> Unreached => _roster.Routing.ListUnreached();
+    /// <inheritdoc cref="RoutingSnapshot.Unfound"/>
+    internal IReadOnlyList<UnfoundSilo> Unfound => _roster.Routing.Unfound;
 
     /// <summary>Gets all forms of a payload as bytes, so that a grain call can carry them. Null if the payload has only the form that it shows.</summary>
     public static byte[]? Pack(MessagePayload payload) => payload.Bundle is { } bundle ? BundleFormat.Encode(bundle).ToArray() : null;
@@ -81,6 +84,12 @@ internal sealed class MessageHostLink
     /// <summary>Gossips the name that Orleans has for this node's silo, unless it is blank or longer than 128 bytes.</summary>
     /// <exception cref="GossipException">The node is not running, or its metadata is full.</exception>
     public Task AnnounceSiloNameAsync(string? name, CancellationToken cancellationToken) => SiloNames.AnnounceAsync(_node, name, cancellationToken);
+
+    /// <inheritdoc cref="SiloGateways.AnnounceAsync"/>
+    public Task AnnounceGatewayAsync(IPEndPoint gateway, CancellationToken cancellationToken) => SiloGateways.AnnounceAsync(_node, gateway, cancellationToken);
+
+    /// <inheritdoc cref="SilenceRequests.AskAsync"/>
+    public Task<IReadOnlyList<SilentSilo>> FindSilentSilosAsync(CancellationToken cancellationToken) => _silences.AskAsync(cancellationToken);
 
     /// <summary>Sets the node's copy of Orleans' membership.</summary>
     /// <param name="states">The state of each silo, by the value of its metadata key <c>orleans.silo</c>. Do not change it afterwards.</param>

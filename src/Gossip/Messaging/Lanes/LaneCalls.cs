@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 /// The calls to one node, from their beginning to their outcome. A call waits until it has one of the <see cref="MessagingOptions.MaxPending"/> slots, and the
 /// outgoing lane has room. A message also waits for the other node's window. The call then starts: it is written into the lane.
 /// </summary>
-/// <remarks>Only the end of a lane visits all calls. Nothing else may, because a paused node has many, and their senders wait for the lock meanwhile.</remarks>
+/// <remarks>Only the end of a lane and the start of a silence visit all calls. A paused node has many, and their senders wait for the lock meanwhile.</remarks>
 internal sealed class LaneCalls(LaneContext context, NodeInstance target, OutgoingLane lane, SendWindow window, LaneOutbox outbox, StallDetector stall)
 {
     /// <summary>The size of unsent and unacknowledged frames, in bytes, at which posted messages are refused.</summary>
@@ -46,6 +46,12 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     /// <summary>Starts a call. If a limit is reached, queues or refuses the call instead, and returns false.</summary>
     public bool Begin(PendingCall call, in LaneMessage message, QueueFullMode whenFull, LaneTime time)
     {
+        if (call.EndsAtSilence && context.DescribeSilence(target) is { } silence)
+        {
+            outbox.Notify(call, new Answer(SendOutcome.Unreachable, silence));
+            return false;
+        }
+
         if (!TryCharge(call, message.SizeBound, whenFull))
         {
             outbox.Notify(call, NoMemory);
@@ -177,12 +183,24 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     /// <summary>Ends the calls that have timed out. <paramref name="hasFailures"/> is whether the latest transmission failed.</summary>
     public void Expire(Instant now, bool hasFailures)
     {
+        var silence = context.DescribeSilence(target);
         while (_deadlines.TryPeekExpired(now, out var call))
         {
-            Withdraw(call, OutcomeAtTimeout(call, hasFailures));
+            var outcome = OutcomeAtTimeout(call, hasFailures);
+            Withdraw(call, silence is null ? outcome : outcome with { Error = silence });
         }
 
         EarliestDeadline = _deadlines.EarliestDeadline;
+    }
+
+    /// <summary>Ends the calls with <see cref="PendingCall.EndsAtSilence"/>. Called when the other node has become a silent silo.</summary>
+    public void OnSilent(string silence)
+    {
+        foreach (var call in _started.All.Concat(_waiting.All).Where(static call => call.EndsAtSilence).ToList())
+        {
+            var isUnsent = call.WaitingNode is not null || lane.Find(call.Number) is { IsKnownUndelivered: true };
+            Withdraw(call, new Answer(isUnsent ? SendOutcome.Unreachable : SendOutcome.TimedOut, silence));
+        }
     }
 
     /// <summary>Ends the calls with <see cref="PendingCall.FailsFast"/> that have certainly not reached the network.</summary>

@@ -36,6 +36,9 @@ internal abstract class PendingCall : Expiring
     /// <summary>Whether the call fails after a few failed attempts to connect, because its sender can try another target.</summary>
     public bool FailsFast { get; set; }
 
+    /// <summary>The opposite of <see cref="SendOptions.WaitsForSilentSilos"/>.</summary>
+    public bool EndsAtSilence { get; set; }
+
     /// <summary>Whether this is one of the library's own requests, which the message metrics do not count.</summary>
     public bool IsLibraryRequest { get; init; }
 

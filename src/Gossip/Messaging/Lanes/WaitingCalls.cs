@@ -25,6 +25,8 @@ internal sealed class WaitingCalls
 
     public int Count => _messages.Count + _requests.Count;
 
+    public IEnumerable<PendingCall> All => _messages.Concat(_requests).Select(static waiting => waiting.Call);
+
     public WaitingCall? FirstOf(MessageMode mode) => LineOf(mode).First?.Value;
 
     public WaitingCall? LastOf(MessageMode mode) => LineOf(mode).Last?.Value;

@@ -1,3 +1,5 @@
+using Gossip.Silos;
+
 namespace Gossip.Messaging;
 
 /// <summary>The reasons for a failure on which a sender acts. The wire has only their texts.</summary>
@@ -33,6 +35,9 @@ internal enum FailureReason
 
     /// <inheritdoc cref="Answer.SenderForgotten"/>
     SenderForgotten,
+
+    /// <inheritdoc cref="Silos.SilentSilo"/>
+    SilentSilo,
 }
 
 /// <summary>The only code that reads the text of a failure. Released versions write these texts, so they must not change.</summary>
@@ -52,6 +57,7 @@ internal static class FailureReasons
         _ when text.StartsWith(Refusal.UnknownCodecPrefix, StringComparison.Ordinal) => FailureReason.UnknownEncoding,
         _ when text.StartsWith(Refusal.UnknownCompressionPrefix, StringComparison.Ordinal) => FailureReason.UnknownEncoding,
         _ when text.StartsWith(Refusal.TooLargePrefix, StringComparison.Ordinal) => FailureReason.TooLarge,
+        _ when text.Contains(SilentSilo.Mark, StringComparison.Ordinal) => FailureReason.SilentSilo,
         _ => FailureReason.Other,
     };
 

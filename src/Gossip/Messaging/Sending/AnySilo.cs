@@ -66,7 +66,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
     {
         RequestRefusedException refused when refused.Reason.IsBeforeHandling() => true,
         UnknownEncodingException => false,
-        RequestRefusedException or MemberUnreachableException => isIdempotent,
+        RequestRefusedException or MemberUnreachableException or RequestTimeoutException { IsOfSilentSilo: true } => isIdempotent,
         _ => false,
     };
 

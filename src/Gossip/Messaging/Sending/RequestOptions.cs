@@ -28,6 +28,15 @@ public sealed record RequestOptions
     /// </summary>
     public bool IsIdempotent { get; init; }
 
+    /// <summary>
+    /// Whether to wait for an Orleans silo that gossip calls dead, until it responds, Orleans declares it dead, or the timeout expires. Default: true.
+    /// </summary>
+    /// <remarks>
+    /// If false, the wait for such a silo ends at once. The error is a <see cref="MemberUnreachableException"/> if nothing was sent, and
+    /// otherwise a <see cref="RequestTimeoutException"/>. A request to any one silo then moves to another, if it <see cref="IsIdempotent"/>.
+    /// </remarks>
+    public bool WaitsForSilentSilos { get; init; } = true;
+
     /// <inheritdoc cref="Messaging.PendingCall.FailsFast"/>
     internal bool FailsFast { get; init; }
 

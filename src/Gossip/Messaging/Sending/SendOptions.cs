@@ -25,6 +25,15 @@ public sealed record SendOptions
     public bool MayCompress { get; init; } = true;
 
     /// <summary>
+    /// Whether to wait for an Orleans silo that gossip calls dead, until it responds, Orleans declares it dead, or the timeout expires. Default: true.
+    /// </summary>
+    /// <remarks>
+    /// If false, the wait for such a silo ends at once. Its outcome is <see cref="SendOutcome.Unreachable"/> if nothing was sent, and otherwise
+    /// <see cref="SendOutcome.TimedOut"/>. The silo may still serve, so <see cref="SendResult.EnsureHandled"/> throws.
+    /// </remarks>
+    public bool WaitsForSilentSilos { get; init; } = true;
+
+    /// <summary>
     /// Whether a reliable message to an unreachable target fails after a few attempts, before its timeout. Set by senders that can try another target.
     /// </summary>
     internal bool FailsFast { get; init; }

@@ -23,6 +23,7 @@ internal sealed class TargetCall(FanOut owner, TargetCall? next) : PendingCall
         Peer = peer;
         Timeout = options.Timeout;
         FailsFast = options.FailsFast;
+        EndsAtSilence = !options.WaitsForSilentSilos;
         IsImpatient = options.IsImpatient;
         MovesOn = options.MovesOn;
         IsPosted = options.IsPosted;

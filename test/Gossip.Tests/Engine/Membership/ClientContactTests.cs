@@ -52,6 +52,51 @@ public class ClientContactTests
     }
 
     [Fact]
+    public void Client_has_the_suspicions_of_its_contact_until_they_are_refuted()
+    {
+        Join();
+        var (contact, other) = Contact() == 'a' ? (_a, 'b') : (_b, 'a');
+
+        contact.Hear('x', TestNodes.Says(other, MemberState.Suspect));
+        Pass();
+        Assert.True(_c.Member(other) is { State: MemberState.Alive, IsSuspectedByContact: true });
+
+        contact.Hear(other, TestNodes.Says(other, MemberState.Alive) with { Incarnation = 1 });
+        Pass();
+        Assert.False(_c.Member(other).IsSuspectedByContact);
+    }
+
+    [Fact]
+    public void Suspicion_ends_with_the_contact_that_has_it()
+    {
+        Join();
+        var first = Contact();
+        var (contact, other) = first == 'a' ? (_a, 'b') : (_b, 'a');
+        contact.Hear('x', TestNodes.Says(other, MemberState.Suspect));
+        Pass();
+        Assert.True(_c.Member(other).IsSuspectedByContact);
+
+        for (var i = 0; i < IntervalsUntilLost; i++)
+        {
+            Pass(silent: first);
+        }
+
+        Assert.False(_c.Member(other).IsSuspectedByContact);
+    }
+
+    [Fact]
+    public void Silence_counts_from_the_first_suspicion()
+    {
+        var start = _a.Now.WallTime;
+        _a.Hear('x', TestNodes.Says('b', MemberState.Suspect));
+        _a.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal((MemberState.Dead, start), (_a.Member('b').State, _a.Member('b').SilentSince));
+
+        _a.Hear('b', TestNodes.Says('b', MemberState.Alive) with { Incarnation = 1 });
+        Assert.Null(_a.Member('b').SilentSince);
+    }
+
+    [Fact]
     public void A_silent_contact_is_replaced()
     {
         Join();

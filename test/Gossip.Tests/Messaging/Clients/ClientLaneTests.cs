@@ -70,11 +70,11 @@ public sealed class ClientLaneTests
         }
 
         peer.Abandon();
-        table.OnViewChanged(_member.View);
+        table.OnRoutingChanged(new(_member.View));
         Assert.True(peer.HasSpareMemory);
 
         _member.Client = null;
-        table.OnViewChanged(_member.View);
+        table.OnRoutingChanged(new(_member.View));
         Assert.False(peer.HasSpareMemory);
     }
 

@@ -172,7 +172,7 @@ public class PartSenderTests
                 Task.FromResult((GoldenPackets.A, new Answer(Interlocked.Increment(ref asked) <= failures ? SendOutcome.Unreachable : SendOutcome.Handled))),
             clock);
         var payload = MessagePayload.FromBytes(new byte[Large]);
-        var sending = sender.SendAsync(GoldenPackets.A, sender.CreatePartList(payload), payload.Encoded, TimeSpan.FromMinutes(1), Token);
+        var sending = sender.SendAsync(GoldenPackets.A, sender.CreatePartList(payload), payload.Encoded, new() { Timeout = TimeSpan.FromMinutes(1) }, Token);
         while (!sending.IsCompleted)
         {
             clock.AdvanceToNext();
@@ -188,7 +188,7 @@ public class PartSenderTests
         var clock = new TestClock();
         var sender = new PartSender((_, _, _, _, _) => Task.FromResult((GoldenPackets.A, Answer.Refused(Refusal.Overloaded))), clock);
         var payload = MessagePayload.FromBytes(new byte[Large]);
-        var sending = sender.SendAsync(GoldenPackets.A, sender.CreatePartList(payload), payload.Encoded, TimeSpan.FromSeconds(10), Token);
+        var sending = sender.SendAsync(GoldenPackets.A, sender.CreatePartList(payload), payload.Encoded, new() { Timeout = TimeSpan.FromSeconds(10) }, Token);
         while (!sending.IsCompleted)
         {
             clock.AdvanceToNext();

@@ -30,6 +30,7 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
 
     private readonly HashSet<NodeId> _tried = [];
     private readonly Dictionary<NodeId, int> _unansweredChecks = [];
+    private readonly HashSet<Member> _suspects = [];
     private List<Member> _forgotten = [];
     private NodeId _contact;
     private ulong _lastSequence = FirstSequence;
@@ -82,9 +83,19 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
         {
             _unanswered = 0;
             _tried.Clear();
+            EndSuspicions();
         }
 
         return true;
+    }
+
+    public void OnSuspicion(ContactSuspicion suspicion, NodeId from)
+    {
+        if (from == _contact && context.Table.FindInstance(suspicion.Member) is { IsClient: false } member && _suspects.Add(member))
+        {
+            member.IsSuspectedByContact = true;
+            context.Outbox.ViewChanged = true;
+        }
     }
 
     /// <summary>Handles a ping. While the polls wait behind a slow upload, the contact's pings show that it runs, and that the upload arrives.</summary>
@@ -133,6 +144,18 @@ internal sealed class ClientContact(EngineContext context, AntiEntropy antiEntro
 
         ForgetAll();
         return null;
+    }
+
+    /// <summary>The contact repeats those that still hold. So no suspicion outlasts the contact that has it.</summary>
+    private void EndSuspicions()
+    {
+        foreach (var member in _suspects)
+        {
+            member.IsSuspectedByContact = false;
+            context.Outbox.ViewChanged = true;
+        }
+
+        _suspects.Clear();
     }
 
     private void Poll(Member contact)

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Tells the log and the health check that a serving silo acknowledges no messages. A silo acknowledges them before their handlers end, so a slow or failing
-/// handler raises no alarm. Thread-safe.
+/// handler raises no alarm. Neither does a <see cref="SilentSilo"/>, which has its own report. Thread-safe.
 /// </summary>
 internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target, LaneEngine engine)
 {
@@ -57,7 +57,7 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
 
     private string? FindProblem()
     {
-        if (engine.StalledSeconds < StalledSeconds || FindSilo() is not { } silo)
+        if (engine.StalledSeconds < StalledSeconds || FindSilo() is not { } silo || table.Routing.StateOf(silo).IsSilent)
         {
             return null;
         }

@@ -1,0 +1,87 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Bench.Silos;
+using Orleans.Concurrency;
+
+namespace Orleans.Bench.Comparison;
+
+/// <summary>
+/// Makes the calls that do not need one silo: from a client to grains on other silos, to stateless workers and to new grains, and from this silo to new grains.
+/// It leaves out each grain whose part of Orleans' directory is on that silo.
+/// </summary>
+internal sealed class Bystanders(IGrainFactory ofSilo, IClusterMembershipService membership, SiloSettings settings) : IDisposable
+{
+    private const int KnownGrains = 200;
+    private const int Turns = 750;
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
+
+    private readonly IHost _client = ClientHost.Build(settings);
+    private readonly List<IPlaceGrain> _known = [];
+    private List<SiloAddress> _ring = [];
+    private string _victim = "";
+
+    private IGrainFactory OfClient => _client.Services.GetRequiredService<IGrainFactory>();
+
+    /// <summary>Connects the client, and returns the number of active grains on other silos than the victim.</summary>
+    public async Task<int> PrepareAsync(string victim)
+    {
+        _victim = victim;
+        _ring = [.. membership.CurrentSnapshot.Members.Keys.OrderBy(static silo => silo.GetConsistentHashCode())];
+        await _client.StartAsync();
+        foreach (var grain in Enumerable.Range(0, KnownGrains).Select(key => OfClient.GetGrain<IPlaceGrain>(key)).Where(IsListedElsewhere))
+        {
+            if (await grain.WhereAsync() != victim)
+            {
+                _known.Add(grain);
+            }
+        }
+
+        return _known.Count;
+    }
+
+    /// <summary>Makes ten calls of each kind a second for 75 s, and returns how many failed.</summary>
+    public async Task<int> CallAsync()
+    {
+        List<Task> calls = [];
+        using var timer = new PeriodicTimer(Period);
+        for (var turn = 0; turn < Turns && await timer.WaitForNextTickAsync(); turn++)
+        {
+            calls.Add(_known[turn % _known.Count].WhereAsync());
+            calls.Add(OfClient.GetGrain<IWorkerGrain>(0).WorkAsync());
+            calls.Add(ChooseNew(OfClient).WhereAsync());
+            calls.Add(ChooseNew(ofSilo).WhereAsync());
+        }
+
+        await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return calls.Count(static call => !call.IsCompletedSuccessfully);
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private IPlaceGrain ChooseNew(IGrainFactory grains) =>
+        Enumerable.InfiniteSequence(Random.Shared.NextInt64(KnownGrains, uint.MaxValue * 1000L), 1L).Select(key => grains.GetGrain<IPlaceGrain>(key))
+            .First(IsListedElsewhere);
+
+    /// <summary>Each silo lists the grains from its own hash up to that of the next silo.</summary>
+    private bool IsListedElsewhere(IPlaceGrain grain)
+    {
+        var hash = (int)grain.GetGrainId().GetUniformHashCode();
+        var owner = _ring.FindLast(silo => silo.GetConsistentHashCode() <= hash) ?? _ring[^1];
+        return owner.ToParsableString() != _victim;
+    }
+}
+
+/// <summary>A grain that runs on the silo of the caller's gateway.</summary>
+public interface IWorkerGrain : IGrainWithIntegerKey
+{
+    /// <summary>Does nothing.</summary>
+    Task WorkAsync();
+}
+
+/// <inheritdoc cref="IWorkerGrain"/>
+[StatelessWorker]
+public sealed class WorkerGrain : Grain, IWorkerGrain
+{
+    /// <inheritdoc/>
+    public Task WorkAsync() => Task.CompletedTask;
+}

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using StackExchange.Redis;
+
+namespace Orleans.Bench.Silos;
+
+/// <summary>Builds an Orleans client for the cluster of a silo.</summary>
+internal static class ClientHost
+{
+    public static IHost Build(SiloSettings silo)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleansClient(client =>
+        {
+            client.Configure<ClusterOptions>(options =>
+            {
+                options.ClusterId = silo.ClusterId;
+                options.ServiceId = SiloHost.ServiceId;
+            });
+            if (silo.Redis is { } redis)
+            {
+                client.UseRedisClustering(options => options.ConfigurationOptions = ConfigurationOptions.Parse(redis));
+            }
+            else
+            {
+                client.UseGossipClustering(options => Array.ForEach(silo.Seeds, options.Seeds.Add));
+            }
+
+            if (silo.Redis is null || silo.AddsGossip)
+            {
+                client.AddGossip(options => options.EncryptionKeys.Add(silo.Key!));
+            }
+        });
+        return builder.Build();
+    }
+}
