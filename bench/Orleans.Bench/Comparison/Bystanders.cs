@@ -39,21 +39,22 @@ internal sealed class Bystanders(IGrainFactory ofSilo, IClusterMembershipService
         return _known.Count;
     }
 
-    /// <summary>Makes ten calls of each kind a second for 75 s, and returns how many failed.</summary>
-    public async Task<int> CallAsync()
+    /// <summary>Makes ten calls of each kind a second for 75 s, and returns those that failed.</summary>
+    public async Task<List<FailedCall>> CallAsync()
     {
-        List<Task> calls = [];
+        List<(FailedCall IfFailed, Task Task)> calls = [];
         using var timer = new PeriodicTimer(Period);
         for (var turn = 0; turn < Turns && await timer.WaitForNextTickAsync(); turn++)
         {
-            calls.Add(_known[turn % _known.Count].WhereAsync());
-            calls.Add(OfClient.GetGrain<IWorkerGrain>(0).WorkAsync());
-            calls.Add(ChooseNew(OfClient).WhereAsync());
-            calls.Add(ChooseNew(ofSilo).WhereAsync());
+            var second = (turn * Period).TotalSeconds;
+            calls.Add((new("active grain", second), _known[turn % _known.Count].WhereAsync()));
+            calls.Add((new("worker", second), OfClient.GetGrain<IWorkerGrain>(turn % KnownGrains).WorkAsync()));
+            calls.Add((new("new grain", second), ChooseNew(OfClient).WhereAsync()));
+            calls.Add((new("new grain of a silo", second), ChooseNew(ofSilo).WhereAsync()));
         }
 
-        await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return calls.Count(static call => !call.IsCompletedSuccessfully);
+        await Task.WhenAll(calls.Select(static call => call.Task)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return [.. calls.Where(static call => !call.Task.IsCompletedSuccessfully).Select(static call => call.IfFailed)];
     }
 
     public void Dispose() => _client.Dispose();
@@ -70,6 +71,9 @@ internal sealed class Bystanders(IGrainFactory ofSilo, IClusterMembershipService
         return owner.ToParsableString() != _victim;
     }
 }
+
+/// <summary>The kind of a failed call, and the second at which it began.</summary>
+internal sealed record FailedCall(string Kind, double Second);
 
 /// <summary>A grain that runs on the silo of the caller's gateway.</summary>
 public interface IWorkerGrain : IGrainWithIntegerKey

@@ -91,7 +91,11 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         await caller.AskAsync<int>(Verb.PrepareBystanders, cancellationToken, await site.Silos[victim].AskAsync<string>(Verb.Address, cancellationToken));
         await RestAsync();
         await InflictAsync(Failure.LostHost, site, site.Silos[victim]);
-        return await caller.AskAsync<int>(Verb.CallBystanders, cancellationToken);
+        var failed = await caller.AskAsync<List<FailedCall>>(Verb.CallBystanders, cancellationToken);
+        var kinds = failed.GroupBy(static call => call.Kind, StringComparer.Ordinal)
+            .Select(static kind => string.Create(CultureInfo.InvariantCulture, $"{kind.Key} {kind.Count()}, until {kind.Last().Second:0.0} s"));
+        await Console.Error.WriteLineAsync(string.Join("; ", kinds));
+        return failed.Count;
     }
 
     /// <summary>Ends at a random phase of Orleans' probes.</summary>

@@ -95,7 +95,7 @@ internal static class Verb
     /// <summary>Prepares calls that do not need the silo with an address.</summary>
     public const string PrepareBystanders = "prepare-bystanders";
 
-    /// <summary>Makes those calls, and returns how many failed.</summary>
+    /// <summary>Makes those calls, and returns the failed ones.</summary>
     public const string CallBystanders = "call-bystanders";
 
     /// <summary>Calls new grains of a class, and returns the seconds.</summary>
