@@ -45,6 +45,12 @@ internal static class Program
             return Success;
         }
 
+        if (args is [TargetCost.Verb, var count] && int.TryParse(count, System.Globalization.CultureInfo.InvariantCulture, out var members) && members > 0)
+        {
+            await TargetCost.MeasureAsync(members, Console.Out);
+            return Success;
+        }
+
         var table = args is [TableCommandLine.Verb, ..] ? TableCommandLine.Parse(args) : null;
         var command = CommandLine.Parse(args, out var error);
         if (command is null && table is null)
@@ -54,6 +60,7 @@ internal static class Program
             Console.Error.WriteLine(CommandLine.Usage);
             Console.Error.WriteLine(TableCommandLine.Usage);
             Console.Error.WriteLine(CodecSpeed.Usage);
+            Console.Error.WriteLine(TargetCost.Usage);
             return UsageError;
         }
 

@@ -18,6 +18,7 @@ internal static class Targets
         await sender.Messages.SendAsync(Target.Tag("web"), new Note("By tag"));
         await sender.Messages.SendAsync(Target.Matching("web & !canary | admin"), new Note("By expression"));
         await sender.Messages.SendAsync(Target.Matching(MetadataFilter.Parse("dc", "~eu")), new Note("By metadata"));
+        await sender.Messages.SendAsync(Target.Tag("web").Where("dc", "eu-west"), new Note("By tag and metadata"));
         await sender.Messages.SendAsync(Target.All, new Note("To all"));
 
         // Round robin sends each message to the next node in turn, so that all nodes get the same number of messages.
@@ -27,6 +28,8 @@ internal static class Targets
             await sender.Messages.SendAsync(next, new Note("In turn"));
         }
 
+        await SendToLeastBusyAsync(sender, busy: web1, idle: web2);
+        await SendToLeaderAsync(sender, candidate: admin);
         try
         {
             Target.Matching("web & | admin");
@@ -35,6 +38,26 @@ internal static class Targets
         {
             Console.WriteLine($"Syntax error at index {error.Position}: {error.Message}");
         }
+    }
+
+    private static async Task SendToLeastBusyAsync(GossipNode sender, GossipNode busy, GossipNode idle)
+    {
+        await busy.SetMetadataAsync("jobs", 20);
+        await idle.SetMetadataAsync("jobs", 1);
+        await sender.WaitForViewAsync(view => view.WithMetadata("jobs").Count() == 2);
+        await sender.Messages.SendAsync(Target.Least("jobs", Target.Tag("web")), new Note("To the least busy"));
+    }
+
+    private static async Task SendToLeaderAsync(GossipNode sender, GossipNode candidate)
+    {
+        var done = new TaskCompletionSource();
+        var leading = candidate.Locks.LeadAsync("billing", (_, _) => done.Task);
+
+        // The send waits until a node leads.
+        var result = await sender.Messages.SendAsync(Target.Leader("billing"), new Note("To the leader"), new SendOptions { Timeout = TimeSpan.FromMinutes(1) });
+        result.EnsureHandled();
+        done.SetResult();
+        await leading;
     }
 
     private static async Task<GossipNode> StartAsync(string name, string? seed, string[] tags, string? dataCentre = null)
@@ -53,6 +76,11 @@ internal static class Targets
         if (seed is not null)
         {
             options.Seeds.Add(seed);
+        }
+
+        if (tags.Contains("admin"))
+        {
+            options.Table = new TableOptions { Founding = TableFounding.Single }; // an election needs a voter
         }
 
         var node = GossipNode.Create(options);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using DotNet.Testcontainers.Builders;
 
@@ -17,7 +18,9 @@ public sealed class SiloClusterBuilder
     /// <summary>Creates a builder for silos that run an image.</summary>
     /// <param name="image">The name of the image, such as <c>shop:1.4</c>.</param>
     public SiloClusterBuilder(string image)
-        : this(new ClusterSettings(image, Project: null)) => ArgumentException.ThrowIfNullOrWhiteSpace(image);
+        : this(new ClusterSettings(new SiloImage(image)))
+    {
+    }
 
     private SiloClusterBuilder(ClusterSettings settings) => _settings = settings;
 
@@ -29,16 +32,28 @@ public sealed class SiloClusterBuilder
     /// <param name="project">The project file or its folder. A relative path is tried from the test's output folder and each folder above it.</param>
     /// <param name="baseImage">The base image. Default: the project's <c>ContainerBaseImage</c>, or the one that the SDK chooses.</param>
     /// <exception cref="FileNotFoundException">The path leads to no project.</exception>
-    public static SiloClusterBuilder FromProject(string project, string? baseImage = null) => new(new ClusterSettings(baseImage, ProjectImage.Find(project)));
+    public static SiloClusterBuilder FromProject(string project, string? baseImage = null) =>
+        new(new ClusterSettings(SiloImage.FromProject(project, baseImage)));
 
     /// <summary>Adds a silo.</summary>
     /// <param name="name">The name of the silo, of its gossip node and of its host.</param>
     /// <param name="tags">The silo's tags, in place of those in its configuration.</param>
     /// <param name="configure">Changes this silo's container, after <see cref="ConfigureContainers"/>.</param>
     /// <exception cref="ArgumentException">The name is not a host name, or is already used.</exception>
-    public SiloClusterBuilder WithSilo(string name, IEnumerable<string>? tags = null, Func<ContainerBuilder, ContainerBuilder>? configure = null)
+    public SiloClusterBuilder WithSilo(string name, IEnumerable<string>? tags = null, Func<ContainerBuilder, ContainerBuilder>? configure = null) =>
+        WithSilo(name, _settings.Image, tags, configure);
+
+    /// <summary>Adds a silo of another program.</summary>
+    /// <param name="name">The name of the silo, of its gossip node and of its host.</param>
+    /// <param name="image">The program, such as <c>SiloImage.FromProject("../Match")</c>.</param>
+    /// <param name="tags">The silo's tags, in place of those in its configuration.</param>
+    /// <param name="configure">Changes this silo's container, after <see cref="ConfigureContainers"/>.</param>
+    /// <exception cref="ArgumentException">The name is not a host name, or is already used.</exception>
+    [OverloadResolutionPriority(-1)] // a second argument of null means no tags
+    public SiloClusterBuilder WithSilo(
+        string name, SiloImage image, IEnumerable<string>? tags = null, Func<ContainerBuilder, ContainerBuilder>? configure = null)
     {
-        var silo = SiloSettings.Create(name, tags, configure, _settings.Silos.Select(static silo => silo.Name));
+        var silo = SiloSettings.Create(name, image, tags, configure, _settings.Silos.Select(static silo => silo.Name));
         return new(_settings with { Silos = _settings.Silos.Add(silo) });
     }
 

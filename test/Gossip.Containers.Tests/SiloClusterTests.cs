@@ -165,6 +165,28 @@ public sealed class SiloClusterTests(NodeImage image)
     }
 
     [Fact]
+    public async Task Silos_of_two_programs_are_updated_apart()
+    {
+        var builder = image.ThreeSilos();
+        var other = await BuildNextVersionAsync();
+        await using var cluster = builder.WithSilo("dan", new SiloImage(other), ["match"]).Build();
+        await cluster.StartAsync(Token);
+        Assert.Equal(["dan"], OfOtherImage());
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => cluster.RollingUpdateAsync(other, Token));
+        Assert.Contains("(ana, ben, cy; dan)", refusal.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<ArgumentException>(() => cluster.RollingUpdateAsync(other, tag: "dan", Token));
+
+        await cluster.RollingUpdateAsync(NodeImage.FullName, tag: "match", Token);
+        await cluster.RollingUpdateAsync(other, ["ben"], Token);
+        await cluster.AddSiloAsync("eve", new SiloImage(other), cancellationToken: Token); // its program was updated as a whole
+        await cluster.WaitUntilSettledAsync(Token);
+        Assert.Equal(["ben"], OfOtherImage());
+
+        IEnumerable<string> OfOtherImage() => cluster.Node.View.WithMetadata("next").Select(static member => member.Name);
+    }
+
+    [Fact]
     public void Builder_refuses_bad_input_before_it_needs_an_engine()
     {
         var builder = new SiloClusterBuilder("shop");

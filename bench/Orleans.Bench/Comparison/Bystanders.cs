@@ -43,12 +43,13 @@ internal sealed class Bystanders(IGrainFactory ofSilo, IClusterMembershipService
     public async Task<List<FailedCall>> CallAsync()
     {
         List<(FailedCall IfFailed, Task Task)> calls = [];
+        var workers = Enumerable.Range(0, KnownGrains).Select(key => OfClient.GetGrain<IWorkerGrain>(key)).Where(IsListedElsewhere).ToList();
         using var timer = new PeriodicTimer(Period);
         for (var turn = 0; turn < Turns && await timer.WaitForNextTickAsync(); turn++)
         {
             var second = (turn * Period).TotalSeconds;
             calls.Add((new("active grain", second), _known[turn % _known.Count].WhereAsync()));
-            calls.Add((new("worker", second), OfClient.GetGrain<IWorkerGrain>(turn % KnownGrains).WorkAsync()));
+            calls.Add((new("worker", second), workers[turn % workers.Count].WorkAsync()));
             calls.Add((new("new grain", second), ChooseNew(OfClient).WhereAsync()));
             calls.Add((new("new grain of a silo", second), ChooseNew(ofSilo).WhereAsync()));
         }
@@ -63,8 +64,8 @@ internal sealed class Bystanders(IGrainFactory ofSilo, IClusterMembershipService
         Enumerable.InfiniteSequence(Random.Shared.NextInt64(KnownGrains, uint.MaxValue * 1000L), 1L).Select(key => grains.GetGrain<IPlaceGrain>(key))
             .First(IsListedElsewhere);
 
-    /// <summary>Each silo lists the grains from its own hash up to that of the next silo.</summary>
-    private bool IsListedElsewhere(IPlaceGrain grain)
+    /// <summary>Each silo lists the grains from its own hash up to that of the next silo. Orleans looks a new stateless worker up there too.</summary>
+    private bool IsListedElsewhere(IAddressable grain)
     {
         var hash = (int)grain.GetGrainId().GetUniformHashCode();
         var owner = _ring.FindLast(silo => silo.GetConsistentHashCode() <= hash) ?? _ring[^1];

@@ -18,7 +18,7 @@ builder.UseOrleansClient(client =>
             throw new InvalidOperationException($"Shop:Table is '{other}'. Set it to Gossip or Redis.");
     }
 });
-builder.Services.AddSingleton<Dispatcher>().AddProblemDetails();
+builder.Services.AddSingleton<SiloList>().AddProblemDetails();
 
 var app = builder.Build();
 app.UseExceptionHandler(new ExceptionHandlerOptions
@@ -30,14 +30,14 @@ app.UseExceptionHandler(new ExceptionHandlerOptions
 app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });
 app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });
 
-app.MapGet("/silos", (Dispatcher dispatcher) => dispatcher.Silos);
+app.MapGet("/silos", (SiloList list) => list.Silos);
 
-app.MapPost("/silos/{name}/drain", async (string name, Dispatcher dispatcher, GossipSilos silos, CancellationToken cancellationToken) =>
-    dispatcher.FindSilo(name) is { } silo ? Results.Ok(await silos.DrainAsync(silo, progress: null, cancellationToken)) : UnknownSilo());
+app.MapPost("/silos/{name}/drain", async (string name, SiloList list, GossipSilos silos, CancellationToken cancellationToken) =>
+    list.FindSilo(name) is { } silo ? Results.Ok(await silos.DrainAsync(silo, progress: null, cancellationToken)) : UnknownSilo());
 
-app.MapPost("/silos/{name}/uncordon", async (string name, Dispatcher dispatcher, GossipSilos silos, CancellationToken cancellationToken) =>
+app.MapPost("/silos/{name}/uncordon", async (string name, SiloList list, GossipSilos silos, CancellationToken cancellationToken) =>
 {
-    if (dispatcher.FindSilo(name) is not { } silo)
+    if (list.FindSilo(name) is not { } silo)
     {
         return UnknownSilo();
     }
@@ -61,19 +61,14 @@ app.MapGet("/prices/{product}", (string product, IGossipMessaging messaging, Can
     .Select(answer => answer.Reply)
     .OrderBy(quote => quote.Silo));
 
-app.MapPost("/orders/{product}/{count:int:min(1)}", async (string product, int count, Dispatcher dispatcher, IGossipMessaging messaging) =>
+app.MapPost("/orders/{product}/{count:int:min(1)}", async (string product, int count, IGossipMessaging messaging) =>
 {
-    if (dispatcher.ChoosePackers() is not { } packers)
-    {
-        return Unavailable($"No silo with the tag '{SiloTags.Packing}' is ready. Start one.");
-    }
-
-    var receipt = await messaging.RequestAsync(packers, new Order(product, count));
+    // A cordoned silo comes last, however short its backlog is.
+    var packer = Target.Least(SiloKeys.Backlog, Target.Silos(SiloTags.Packing));
+    var receipt = await messaging.RequestAsync(packer, new Order(product, count));
     return receipt is null ? Results.NotFound("This product has no price. Set one first.") : Results.Ok(receipt);
 });
 
 await app.RunAsync();
 
 static IResult UnknownSilo() => Results.NotFound("No silo has this name. /silos lists them.");
-
-static IResult Unavailable(string reason) => Results.Problem(reason, statusCode: StatusCodes.Status503ServiceUnavailable);

@@ -55,7 +55,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         var (topics, hasMoreTopics) = DashboardTopic.List(node.Topics, view);
         var areSilosOfTable = SiloMembers.IsMembership(_silos, view);
         var living = node.Messages.HostLink.Silos; // read once, so that the statuses and the cordons agree
-        var listedSilos = SiloMembers.WithCordons(areSilosOfTable ? _silos : SiloMembers.List(view, living), living);
+        var listedSilos = SiloMembers.WithCordons(areSilosOfTable ? SiloMembers.WithNodes(_silos, view) : SiloMembers.List(view, living), living);
         return state with
         {
             Members = [.. await members.ConfigureAwait(false)],

@@ -107,7 +107,7 @@ internal sealed record DashboardSilo(string Name, string Status, string Address,
     public static ImmutableArray<DashboardSilo> List(IEnumerable<SiloEntry> silos) =>
     [
         .. silos.Select(static silo => new DashboardSilo(
-            DashboardJson.Shorten(silo.Name ?? "", DashboardJson.MaxValueLength),
+            DashboardJson.Shorten(silo.Node ?? silo.Name ?? "", DashboardJson.MaxValueLength),
             silo.Status,
             DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),
             CordonOf(silo),

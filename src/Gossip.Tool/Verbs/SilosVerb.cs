@@ -75,12 +75,16 @@ internal static class SilosVerb
     }
 
     private static void Print(Call call, IEnumerable<SiloEntry> silos) => call.Output.Table<SiloEntry>(
-        [.. silos.OrderBy(static silo => silo.Status == "Dead").ThenBy(static silo => silo.Name, StringComparer.Ordinal).ThenBy(static silo => silo.Started)],
-        new("NAME", static silo => silo.Name),
+        [
+            .. silos.OrderBy(static silo => silo.Status == "Dead")
+                .ThenBy(static silo => silo.Node ?? silo.Name, StringComparer.Ordinal)
+                .ThenBy(static silo => silo.Started),
+        ],
+        new("NODE", static silo => silo.Node),
         new("STATUS", static silo => silo.Status),
         new("ADDRESS", static silo => silo.Address),
         new("HOST", static silo => silo.Host),
         new("STARTED", static silo => silo.Started?.ToString("u", CultureInfo.InvariantCulture)),
-        new("NODE", static silo => silo.Node),
+        new("NAME IN ORLEANS", static silo => silo.SiloName),
         new("CORDON", static silo => silo.IsCordonUnknown ? "unknown" : silo.Cordon));
 }

@@ -100,7 +100,6 @@ internal sealed class NodeContext : INodeContext
             Workers.Failed += OnStepFailed;
         }
 
-        Meter.Begin(identity.Instance.Id);
         var local = new ClusterMember
         {
             Instance = identity.Instance,
@@ -111,6 +110,7 @@ internal sealed class NodeContext : INodeContext
             IsLocal = true,
             OwnName = identity.Name,
         };
+        Meter.Begin(local.Name);
         Views.Publish(new ClusterView(0, local, [local]));
         NodeNames.AddSource(Views, id => View.FindName(id) is var (name, generation) ? (name, generation, _state != GossipNodeState.Stopped) : null);
         Hooks.ForwardMemberChanges();

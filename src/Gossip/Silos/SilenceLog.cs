@@ -6,7 +6,9 @@ namespace Gossip.Silos;
 /// <summary>Logs each <see cref="SilentSilo"/> once for each silence. Thread-safe.</summary>
 internal sealed partial class SilenceLog(INodeContext node, SiloRoster roster)
 {
-    /// <summary>Orleans declares a crashed silo dead within this time of gossip's verdict, and clients learn of that. Then there is nothing to explain.</summary>
+    /// <summary>
+    /// Orleans declares a crashed silo dead within this time of gossip's verdict, and clients learn of that. Then there is nothing to explain.
+    /// </summary>
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();

@@ -21,23 +21,19 @@ internal sealed partial record SilentSilo(
     private const int MaxTextLength = 128;
     private const int MaxTextBytes = 1024;
 
-    /// <summary>Twice the time that Orleans' default probes need. A silo that is still active then most likely answers them.</summary>
-    private const int LongSeconds = 120;
-
     public static SilentSilo Of(ClusterMember silo, DateTimeOffset now) => new(
         UntrustedText.Clean(SiloMetadata.AddressOf(silo), MaxTextLength),
         UntrustedText.Clean(silo.Name, MaxTextLength),
-        (int)Math.Clamp((now - (silo.SilentSince ?? now)).TotalSeconds, 0, int.MaxValue));
+        (int)Math.Clamp(Math.Ceiling((now - (silo.SilentSince ?? now)).TotalSeconds), 1, int.MaxValue));
 
     public override string ToString()
     {
         var machine = Address[..Math.Max(0, Address.LastIndexOf(':'))];
         var sentence = string.Create(
             CultureInfo.InvariantCulture,
-            $"The silo {Address} (node {Node}) has been silent for {Seconds} s, {Mark}, so calls to it wait: check the machine {machine}, "
-            + $"or see DeathVotes, which ends the wait for a lost machine sooner.");
-        var hint = Seconds < LongSeconds ? "" : " If the silo runs, open its gossip port for TCP and UDP.";
-        return UntrustedText.Clean(sentence + hint, int.MaxValue);
+            $"The silo {Address} (node {Node}) has been silent for {Seconds} s, {Mark}: check the machine {machine}, "
+            + $"and the path from here to its gossip port, or see DeathVotes, which ends the silos of a lost machine sooner.");
+        return UntrustedText.Clean(sentence, int.MaxValue);
     }
 }
 

@@ -31,6 +31,9 @@ internal static class SiloMetadata
     /// <summary>Gets the address of a member's silo, or null if it has none.</summary>
     public static string? AddressOf(ClusterMember member) => TextOf(member, AddressKey);
 
+    /// <summary>Whether the library has set a key, and not the application.</summary>
+    public static bool IsOwnKey(string key) => key is AddressKey or PausedKey or StartingKey or CordonKey or ConnectionsKey;
+
     public static bool IsPaused(ClusterMember member) => member.Metadata.ContainsKey(PausedKey);
 
     public static bool IsStarting(ClusterMember member) => TextOf(member, PausedKey) == Starting;

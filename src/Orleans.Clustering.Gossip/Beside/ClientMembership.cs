@@ -18,6 +18,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, SafeLo
 
     private readonly CopyFailures _failures = new(TimeProvider.System);
     private volatile (SiloAddress Address, SiloStatus Status)[] _silos = [];
+    private volatile Dictionary<SiloAddress, string>? _gossipAddresses;
     private long _readAt;
     private long _changedAt;
     private Answer _last;
@@ -35,7 +36,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, SafeLo
     private MembershipCopies Copies => field ??= services.GetRequiredService<MembershipCopies>();
 
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) =>
-        new(GossipPorts.SeedsOf(_silos, Node, services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value));
+        new(GossipPorts.SeedsOf(_silos, Node, services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value, _gossipAddresses));
 
     /// <summary>Asks Orleans once. A failure keeps the last answer.</summary>
     public async Task ReadAsync(CancellationToken cancellationToken)
@@ -46,6 +47,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, SafeLo
             if (copy is not null)
             {
                 _failures.OnCopy();
+                _gossipAddresses = copy.GossipAddresses;
                 Take(copy.Silos, Answer.FromMemory);
                 return;
             }

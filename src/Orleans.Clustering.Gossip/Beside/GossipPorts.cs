@@ -13,18 +13,32 @@ internal static class GossipPorts
     public static string AddressOf(IPEndPoint silo) =>
         new IPEndPoint(silo.Address, silo.Port + Distance <= IPEndPoint.MaxPort ? silo.Port + Distance : silo.Port - Distance).ToString();
 
+    /// <summary>Gets the gossip addresses of the silos in a view.</summary>
+    public static Dictionary<SiloAddress, string> KnownIn(ClusterView view) => view.Present
+        .Where(static member => member.Address.Port != 0 && SiloAddressMetadata.SiloOf(member) is not null)
+        .DistinctBy(SiloAddressMetadata.SiloOf)
+        .ToDictionary(static member => SiloAddressMetadata.SiloOf(member)!, static member => member.Address.ToString());
+
     /// <summary>Gets the seeds for Orleans' membership. A silo that gossip does not know is tried at its default port, and at the port of this node.</summary>
-    public static IReadOnlyList<string> SeedsOf(IEnumerable<(SiloAddress Address, SiloStatus Status)> silos, GossipNode node, GossipClusteringOptions options)
+    /// <param name="silos">The membership.</param>
+    /// <param name="node">This node.</param>
+    /// <param name="options">Its options.</param>
+    /// <param name="reported">The addresses that a silo has reported, in place of those guesses.</param>
+    public static IReadOnlyList<string> SeedsOf(
+        IEnumerable<(SiloAddress Address, SiloStatus Status)> silos,
+        GossipNode node,
+        GossipClusteringOptions options,
+        IReadOnlyDictionary<SiloAddress, string>? reported = null)
     {
-        var known = node.View.Present.Where(static member => member.Address.Port != 0).ToLookup(SiloAddressMetadata.SiloOf);
+        var known = KnownIn(node.View);
         var living = silos.Where(static silo => silo.Status is SiloStatus.Joining or SiloStatus.Active).Select(static silo => silo.Address);
         return [.. living.Order().SelectMany(AddressesOf)];
 
         string[] AddressesOf(SiloAddress silo)
         {
-            if (known[silo].FirstOrDefault() is { } member)
+            if ((known.GetValueOrDefault(silo) ?? reported?.GetValueOrDefault(silo)) is { } address)
             {
-                return [member.Address.ToString()];
+                return [address];
             }
 
             var atDefaultPort = AddressOf(silo.Endpoint);

@@ -15,13 +15,18 @@ internal interface IMembershipCopyGrain : IGrainWithIntegerKey
 [GenerateSerializer, Immutable, Alias("gossip.MembershipCopy")]
 internal sealed record MembershipCopy(SiloAddress Source, long Version, Dictionary<SiloAddress, SiloStatus> Silos)
 {
+    /// <summary>The gossip addresses of the silos, as far as the source knows them. Null from a silo of 0.13.</summary>
+    [Id(0)]
+    public Dictionary<SiloAddress, string>? GossipAddresses { get; init; }
+
     /// <summary>A lower version from a silo that the other copy lacks is not behind: it belongs to a table that has begun again.</summary>
     public bool IsBehind(MembershipCopy other) => Version < other.Version && other.Silos.ContainsKey(Source);
 }
 
-/// <summary>Uses only Orleans' services, because it also runs on a silo that has this package and does not call <c>AddGossip</c>.</summary>
+/// <summary>It also runs on a silo that has this package and does not call <c>AddGossip</c>, and so has no node.</summary>
 [StatelessWorker(1), GrainType(TypeName)]
-internal sealed class MembershipCopyGrain(IClusterMembershipService membership, ILocalSiloDetails local) : Grain, IMembershipCopyGrain
+internal sealed class MembershipCopyGrain(IClusterMembershipService membership, ILocalSiloDetails local, SiloNode? node = null)
+    : Grain, IMembershipCopyGrain
 {
     public const string TypeName = "gossip.membership";
 
@@ -29,6 +34,7 @@ internal sealed class MembershipCopyGrain(IClusterMembershipService membership, 
     {
         var snapshot = membership.CurrentSnapshot;
         var silos = snapshot.Members.ToDictionary(static silo => silo.Key, static silo => silo.Value.Status);
-        return Task.FromResult(new MembershipCopy(local.SiloAddress, snapshot.Version.Value, silos));
+        var addresses = node is null ? null : GossipPorts.KnownIn(node.Node.View);
+        return Task.FromResult(new MembershipCopy(local.SiloAddress, snapshot.Version.Value, silos) { GossipAddresses = addresses });
     }
 }

@@ -143,7 +143,7 @@ public sealed class StoreGrowthTests
         listener.SetMeasurementEventCallback<long>((_, value, tags, _) =>
         {
             var labels = tags.ToArray().ToDictionary();
-            if (Equals(labels["gossip.node"], node.Id.ToString(null, null)) && Equals(labels.GetValueOrDefault("gossip.share"), share))
+            if (Equals(labels["gossip.node"], node.View.Local.Name) && Equals(labels.GetValueOrDefault("gossip.share"), share))
             {
                 values.Add(value);
             }

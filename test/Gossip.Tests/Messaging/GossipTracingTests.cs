@@ -43,4 +43,33 @@ public sealed class GossipTracingTests
         Assert.True(result.Succeeded, string.Join(", ", result.Targets));
         Assert.Equal(headers, await arrived.Task.InTime());
     }
+
+    [Fact]
+    public async Task Own_traffic_continues_a_trace_and_begins_none()
+    {
+        const int OfSignalR = 121;
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "Gossip",
+            Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var cluster = new LocalCluster();
+        await cluster.FormAsync(2);
+        List<Activity?> spans = [];
+        using var handler = cluster[1].Messages.Handle(OfSignalR, (_, _) =>
+        {
+            spans.Add(Activity.Current);
+            return ValueTask.CompletedTask;
+        });
+
+        Activity.Current = null;
+        await cluster[0].Messages.SendAsync(Target.All, OfSignalR, MessagePayload.Empty, cancellationToken: Cancellation);
+        using var root = new Activity("test").Start();
+        await cluster[0].Messages.SendAsync(Target.All, OfSignalR, MessagePayload.Empty, cancellationToken: Cancellation);
+
+        Assert.Equal([null, root.TraceId], spans.Select(static span => span?.TraceId));
+        Assert.Equal("gossip.signalr", spans[1]!.GetTagItem("gossip.message.type"));
+        Assert.Equal(cluster[0].View.Local.Name, spans[1]!.GetTagItem("gossip.sender"));
+    }
 }

@@ -34,7 +34,7 @@ public sealed class MessageSeriesTests : IDisposable
                 static (_, count) => count + 1));
         _listener.Start();
         (_a, _b) = (_cluster.Add([]), _cluster.Add([]));
-        _cluster.Nodes.ForEach(static node => node.Meter.Begin(node.Id));
+        _cluster.Nodes.ForEach(static node => node.Meter.Begin(node.Id.Prefix));
     }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

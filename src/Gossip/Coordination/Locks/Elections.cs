@@ -51,6 +51,9 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
         bool MayLead(ClusterView view) => candidates?.Matches(view.Local) != false;
     }
 
+    /// <summary>Whether this node's work for an election runs, and has not been told to end.</summary>
+    public bool Leads(string name) => _terms.TryGetValue(name, out var term) && term.IsOver?.Invoke() == false;
+
     public bool HandOver(string name, NodeId next) => _terms.TryGetValue(name, out var term) && term.End(next);
 
     /// <summary>Ends the term with a fencing token at a node's request. Returns whether this node has that term, even if it is already ending.</summary>
@@ -124,6 +127,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
         var held = (await usage.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
         held.Ended.UnsafeRegister(static term => ((Term)term!).End(), term);
         term.Token = held.Token;
+        term.IsOver = HasEnded;
         _terms[name] = term;
         try
         {
@@ -179,6 +183,9 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
 
         /// <summary>The fencing token, once this node leads.</summary>
         public long Token { get; set; }
+
+        /// <summary>Once this node leads: whether the term has ended, or its work was cancelled, or its lock is lost.</summary>
+        public Func<bool>? IsOver { get; set; }
 
         /// <summary>Cancelled when the work has to end.</summary>
         public CancellationToken Ended => _cancellation.Token;

@@ -17,14 +17,18 @@ public sealed class GossipLocks : IGossipLocks
     private readonly Elections _elections;
     private readonly HandOverRequests? _handOvers; // null only where locks run without a network
 
-    internal GossipLocks(INodeContext node, CoordinationSource source, MessagingService? messages = null, bool allowsHandOver = false)
+    internal GossipLocks(INodeContext node, CoordinationSource source, MessagingService? messages = null, bool allowsHandOver = false, bool hasTable = true)
     {
         _node = node;
         _source = source;
         Usage = new LockUsage(node, source);
         _elections = new Elections(node, Usage);
-        _handOvers = messages is null ? null : new HandOverRequests(node, messages, _elections, allowsHandOver);
-        _handOvers?.Serve();
+        if (messages is not null)
+        {
+            _handOvers = new HandOverRequests(node, messages, _elections, allowsHandOver);
+            _handOvers.Serve();
+            new LeaderRequests(node, messages, _elections, this, hasTable).Serve();
+        }
     }
 
     internal LockUsage Usage { get; }

@@ -89,6 +89,9 @@ public sealed class MessageContext
     /// <inheritdoc cref="Topics.Publication.ValueType"/>
     internal int ValueType { get; init; }
 
+    /// <inheritdoc cref="SendOptions.Election"/>
+    internal string? Election { get; init; }
+
     /// <summary>Set if <see cref="Sender"/> has only forwarded the message to this client.</summary>
     internal ForwardedOrigin? Forwarded { get; init; }
 
@@ -136,7 +139,7 @@ public sealed class MessageContext
     /// <exception cref="UnauthorizedAccessException">The message did not name the value's type, and a rule of <c>Authorize</c> refuses that type.</exception>
     public T Read<T>()
     {
-        var value = _types.Decode<T>(Payload);
+        var value = UnreadableMessage.Decode<T>(_types, Payload);
         Guards?.CheckValue(this, value);
         return value;
     }
@@ -164,6 +167,7 @@ public sealed class MessageContext
     {
         Sender = Sender,
         Forwarded = Forwarded,
+        Election = Election,
         Type = type,
         Verb = Verb,
         Id = Id,

@@ -35,17 +35,14 @@ internal sealed class MessagingInstruments
     private readonly SafeInstrument<long> _sizes;
     private readonly Instrument _sent;
     private readonly Instrument _consumed;
-    private readonly LabelSet<int> _types;
+    private readonly LabelSet<int> _types = new(MessageTypeNames.Describe);
     private readonly LabelSet<string> _topics = new(static topic => UntrustedText.Clean(topic));
     private readonly ConcurrentDictionary<(MessageOperation Operation, string Type, string? Topic), MessageSeries> _series = new();
     private readonly MessageSeries?[] _latest = new MessageSeries?[OperationNames.Length]; // by operation; saves the three lookups of a series
 
-    public MessagingInstruments(INodeContext host, MessageTypeRegistry types)
+    public MessagingInstruments(INodeContext host)
     {
         _host = host;
-        _types = new LabelSet<int>(
-            number => types.Find(number)?.Name
-                ?? (number == MessageTypeNumber.Publication ? nameof(MessageTypeNumber.Publication) : MessageTypeNames.Describe(number)));
         _operations = host.Meter.Histogram(
             "messaging.client.operation.duration", "s", "Time from the start of a send, request or publication until its acknowledgement or reply.", Durations);
         _handlers = host.Meter.Histogram("messaging.process.duration", "s", "Time that handlers took, with their middleware.", Durations);

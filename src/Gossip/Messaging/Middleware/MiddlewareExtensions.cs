@@ -66,21 +66,20 @@ public static class MiddlewareExtensions
         return messages.Use(async (context, next, cancellationToken) =>
         {
             var start = messages.Service.Time.GetInstant();
+            var type = MessageTypeNames.Describe(context.Type);
             try
             {
                 var reply = await next(context, cancellationToken).ConfigureAwait(false);
                 if (logger.IsEnabled(level))
                 {
-                    logger.Handled(
-                        level, context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Service.Time.Since(start).TotalMilliseconds);
+                    logger.Handled(level, context.Verb, type, context.Id, context.Sender, context.Size, messages.Service.Time.Since(start).TotalMilliseconds);
                 }
 
                 return reply;
             }
             catch (Exception error)
             {
-                logger.NotHandled(
-                    context.Verb, context.Type, context.Id, context.Sender, context.Size, messages.Service.Time.Since(start).TotalMilliseconds, error);
+                logger.NotHandled(context.Verb, type, context.Id, context.Sender, context.Size, messages.Service.Time.Since(start).TotalMilliseconds, error);
                 throw;
             }
         });
@@ -116,7 +115,7 @@ public static class MiddlewareExtensions
             {
                 var tags = new System.Diagnostics.TagList
                 {
-                    { "gossip.message.type", context.Type },
+                    { MessagingInstruments.TypeTag, messages.Service.Instruments.LabelOf(context.Type) },
                     { "gossip.verb", context.Verb switch { MessageVerb.Request => "request", MessageVerb.Stream => "stream", _ => "message" } },
                 };
                 if (error is not null)

@@ -38,6 +38,12 @@ internal enum FailureReason
 
     /// <inheritdoc cref="Silos.SilentSilo"/>
     SilentSilo,
+
+    /// <summary>The message was for a leader, and its receiver does not lead.</summary>
+    NotLeader,
+
+    /// <inheritdoc cref="UnreadableMessage"/>
+    Unreadable,
 }
 
 /// <summary>The only code that reads the text of a failure. Released versions write these texts, so they must not change.</summary>
@@ -48,6 +54,7 @@ internal static class FailureReasons
         null => FailureReason.Other,
         Refusal.Stopping => FailureReason.Stopping,
         Refusal.WrongGeneration => FailureReason.Restarted,
+        Refusal.NotLeader => FailureReason.NotLeader,
         Refusal.Expired => FailureReason.Expired,
         Refusal.Overloaded => FailureReason.LibraryBusy,
         Refusal.SenderForgotten => FailureReason.SenderForgotten,
@@ -58,6 +65,7 @@ internal static class FailureReasons
         _ when text.StartsWith(Refusal.UnknownCompressionPrefix, StringComparison.Ordinal) => FailureReason.UnknownEncoding,
         _ when text.StartsWith(Refusal.TooLargePrefix, StringComparison.Ordinal) => FailureReason.TooLarge,
         _ when text.Contains(SilentSilo.Mark, StringComparison.Ordinal) => FailureReason.SilentSilo,
+        _ when text.Contains(UnreadableMessage.Mark, StringComparison.Ordinal) => FailureReason.Unreadable,
         _ => FailureReason.Other,
     };
 

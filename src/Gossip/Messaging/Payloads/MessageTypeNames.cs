@@ -61,8 +61,21 @@ internal static class MessageTypeNames
     /// <summary>Gets the two fields of a type: one for a chosen number, and one for the number of a name, which earlier versions skip.</summary>
     public static (int Number, int Name) Split(int type) => type < First ? (type, 0) : (Placeholder, type);
 
-    /// <summary>Gets the name of a type if this process knows it, and otherwise its number.</summary>
-    public static string Describe(int type) => Known.TryGetValue(type, out var name) ? name : type.ToString(CultureInfo.InvariantCulture);
+    /// <summary>
+    /// Gets the one text by which logs, metrics, spans and results show a type: its name if this process knows one, and otherwise its number.
+    /// </summary>
+    public static string Describe(int type) => type switch
+    {
+        MessageTypeNumber.Publication => "gossip.publication",
+        119 => "gossip.silo-order",
+        MessageTypeNumber.CacheStatus => "gossip.cache-status",
+        121 => "gossip.signalr",
+        122 => "gossip.service-urls",
+        123 => "gossip.notification",
+        124 => "gossip.signalr-group",
+        MessageTypeNumber.CacheCall or 126 => "gossip.cache",
+        _ => Known.TryGetValue(type, out var name) ? name : type.ToString(CultureInfo.InvariantCulture),
+    };
 
     private static bool SelectsHandlers(Type type)
     {

@@ -23,7 +23,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
 
             var others = call.Target.Without(refused.Target.Id);
             var left = TimeLeft(deadline);
-            if (left <= TimeSpan.Zero || !IsSilo(refused.Target, call.Type) || !HasRecipient(others, call.Type))
+            if (left <= TimeSpan.Zero || !MayMoveOnFrom(refused.Target, call.Target, call.Type) || !HasRecipient(others, call.Type))
             {
                 return result;
             }
@@ -40,7 +40,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
             var chosen = calls.ChooseOne(among, type);
 
             // An idempotent request that cannot move on is repeated at the same node.
-            var mayMoveOn = options.IsIdempotent && IsSilo(chosen.Instance, type) && HasRecipient(among.Without(chosen.Instance.Id), type);
+            var mayMoveOn = options.IsIdempotent && MayMoveOnFrom(chosen.Instance, among, type) && HasRecipient(among.Without(chosen.Instance.Id), type);
             var attempt = options with { IsIdempotent = options.IsIdempotent && !mayMoveOn, MovesOn = HasChoice(among, type) };
             try
             {
@@ -48,10 +48,10 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
             }
             catch (RequestException e) when (MayRepeat(e, mayMoveOn))
             {
-                var wasSilo = chosen.RoutingState.IsSilo || IsSilo(chosen.Instance, type);
+                var mayLeave = chosen.RoutingState.IsSilo || MayMoveOnFrom(chosen.Instance, among, type);
                 var others = among.Without(chosen.Instance.Id);
                 var left = TimeLeft(deadline);
-                if (left <= TimeSpan.Zero || !wasSilo || !HasRecipient(others, type))
+                if (left <= TimeSpan.Zero || !mayLeave || !HasRecipient(others, type))
                 {
                     throw;
                 }
@@ -74,7 +74,7 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
     private bool HasChoice(Target target, int type)
     {
         var ready = 0;
-        foreach (var recipient in sender.Resolve(target is OneOf oneOf ? oneOf.Among : target, type))
+        foreach (var recipient in sender.Resolve(target.Candidates, type))
         {
             if (recipient.Preference == Preference.Ready)
             {
@@ -90,9 +90,10 @@ internal sealed class AnySilo(INodeContext host, MessageSender sender, SendPath 
         return false;
     }
 
-    private bool IsSilo(NodeInstance node, int type) => sender.RoutingFor(type).StateOf(node).IsSilo;
+    private bool MayMoveOnFrom(NodeInstance node, Target among, int type) =>
+        among is OneOf { MovesOnFromAnyMember: true } || sender.RoutingFor(type).StateOf(node).IsSilo;
 
-    private bool HasRecipient(Target target, int type) => sender.Resolve(target, type).Any(static recipient => recipient.IsPresent);
+    private bool HasRecipient(Target target, int type) => sender.Resolve(target.Candidates, type).Any(static recipient => recipient.IsPresent);
 
     private TimeSpan TimeLeft(Instant deadline) => deadline - host.TimeProvider.GetInstant();
 }

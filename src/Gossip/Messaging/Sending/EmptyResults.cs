@@ -3,7 +3,7 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>Creates the results of messages whose tags select no node. Such sends can be frequent, so equal ones share a result. Thread-safe.</summary>
+/// <summary>Creates the results of messages whose targets select no node. Such sends can be frequent, so equal ones share a result. Thread-safe.</summary>
 internal sealed class EmptyResults
 {
     private const int MaxShared = 1024;
@@ -12,15 +12,15 @@ internal sealed class EmptyResults
     private static readonly ConditionalWeakTable<SendResult, Cause> Causes = [];
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<WantedTags, SendResult> _shared = [];
+    private readonly Dictionary<Wanted, SendResult> _shared = [];
     private RoutingSnapshot? _routing;
 
-    /// <summary>Names the wanted and the known tags, or returns null if the result's target had no tags.</summary>
-    public static string? Explain(SendResult result) => Causes.TryGetValue(result, out var cause) ? cause.Tags.Explain(cause.Routing) : null;
+    /// <summary>Names what was wanted and what was there, or returns null if that is not known.</summary>
+    public static string? Explain(SendResult result) => Causes.TryGetValue(result, out var cause) ? cause.Wanted.Explain(cause.Routing) : null;
 
-    public SendResult For(Target target, RoutingSnapshot routing)
+    public SendResult For(Wanted? wanted, RoutingSnapshot routing)
     {
-        if (target.WantedTags is not { } tags)
+        if (wanted is null)
         {
             return SendResult.Empty;
         }
@@ -33,16 +33,16 @@ internal sealed class EmptyResults
                 _shared.Clear();
             }
 
-            if (!_shared.TryGetValue(tags, out var result))
+            if (!_shared.TryGetValue(wanted, out var result))
             {
                 result = new SendResult();
-                Causes.Add(result, new Cause(tags, routing));
-                _shared.Add(tags, result);
+                Causes.Add(result, new Cause(wanted, routing));
+                _shared.Add(wanted, result);
             }
 
             return result;
         }
     }
 
-    private sealed record Cause(WantedTags Tags, RoutingSnapshot Routing);
+    private sealed record Cause(Wanted Wanted, RoutingSnapshot Routing);
 }

@@ -16,6 +16,9 @@ public sealed class GatheredReply<TReply> : GatheredReplyJson<TReply>
     /// <summary>Gets the member that was asked. If its id is not in the cluster view, the generation is 0.</summary>
     public NodeInstance Target { get; }
 
+    /// <summary>Gets the name by which logs, metrics and the tool show the target. See <see cref="NodeId.DisplayName"/>.</summary>
+    public string TargetName => Target.Id.DisplayName;
+
     /// <summary>Gets whether there is a reply.</summary>
     public bool Succeeded => Error is null;
 

@@ -18,13 +18,20 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
 
     private AnySilo AnySilo => field ??= new(host, _sender, _sends, this);
 
+    private LeaderCalls Leaders => field ??= new(host, messaging, _sends, this);
+
     public ValueTask<SendResult> SendCoreAsync(
         Target target, int type, MessagePayload payload, SendOptions? options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(target);
         messaging.ThrowIfStopping();
         var call = new OutboundCall<SendOptions>(target, Topic: null, type, payload, messaging.Hosted.WithDefaults(type, options));
-        return target is OneOf && IsForSilos(type) ? AnySilo.SendAsync(call, cancellationToken) : _sends.RunAsync(call, cancellationToken);
+        return target switch
+        {
+            OneOf when MayMoveOn(target, type) => AnySilo.SendAsync(call, cancellationToken),
+            LeaderTarget leader => Leaders.SendAsync(leader, call, cancellationToken),
+            _ => _sends.RunAsync(call, cancellationToken),
+        };
     }
 
     public Task<MessagePayload> RequestCoreAsync(Target to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken)
@@ -80,7 +87,8 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         {
             { IsSingleNode: true } => RequestCoreAsync(target, type, payload, options, cancellationToken),
             SingleSilo silo => RequestCoreAsync(NodeOf(silo, type), type, payload, options, cancellationToken),
-            _ when IsForSilos(type) => AnySilo.RequestAsync(target, type, payload, messaging.Hosted.WithDefaults(type, options), cancellationToken),
+            LeaderTarget leader => Leaders.RequestAsync(leader, type, payload, messaging.Hosted.WithDefaults(type, options), cancellationToken),
+            _ when MayMoveOn(target, type) => AnySilo.RequestAsync(target, type, payload, messaging.Hosted.WithDefaults(type, options), cancellationToken),
             _ => RequestCoreAsync(ChooseOne(target, type).ToTarget(), type, payload, options, cancellationToken),
         };
     }
@@ -99,11 +107,17 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
             throw new MemberUnreachableException($"No other member matches the target of the request: {SendResult.OnlySender}.");
         }
 
-        var cause = target.WantedTags?.Explain(_sender.RoutingFor(type)) ?? "Check the members' tags and states.";
+        var cause = target.Wanted?.Explain(_sender.RoutingFor(type)) ?? "Check the members' tags and states.";
         throw new MemberUnreachableException($"No other member matches the target of the request. {cause}");
     }
 
-    public async IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(
+    public IAsyncEnumerable<GatheredReply<TReply>> GatherAsync<TReply>(
+        Target target, int type, MessagePayload payload, Func<MessagePayload, TReply> decode, RequestOptions? options, CancellationToken cancellationToken) =>
+        target is LeaderTarget leader
+            ? Leaders.GatherAsync(leader, type, payload, decode, messaging.Hosted.WithDefaults(type, options), cancellationToken)
+            : AskEachAsync(target, type, payload, decode, options, cancellationToken);
+
+    private async IAsyncEnumerable<GatheredReply<TReply>> AskEachAsync<TReply>(
         Target target,
         int type,
         MessagePayload payload,
@@ -181,6 +195,8 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         var recipient = _sender.Resolve(silo, type)[0];
         return recipient.IsPresent ? recipient.ToTarget() : throw new MemberUnreachableException(recipient.Instance, recipient.Refusal?.Error);
     }
+
+    private bool MayMoveOn(Target target, int type) => target is OneOf { MovesOnFromAnyMember: true } || IsForSilos(type);
 
     private bool IsForSilos(int type) => MessageTypeNumber.IsApplication(type) && messaging.Silos.Routing.HasSilos;
 

@@ -30,7 +30,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
         call.Deadline = now + options.Timeout;
         var answers = call.Owner.Own = new OwnCall(call, this, host.TimeProvider);
         var arrival = new Arrival(MessageMode.Reliable, options.Timeout, now, answers) { MayWait = !options.IsImpatient, Hops = options.HopsOfSend() };
-        if (TryEnqueue(type, payload, options.Headers, arrival) is { } refusal)
+        if (TryEnqueue(type, payload, options.Headers, options.Election, arrival) is { } refusal)
         {
             answers.End(refusal);
         }
@@ -40,7 +40,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     public SendResult Post(int type, in MessagePayload payload, SendOptions options)
     {
         var arrival = new Arrival(MessageMode.BestEffort, options.Timeout, host.TimeProvider.GetInstant(), Answers: null);
-        return ToResult(TryEnqueue(type, payload, options.Headers, arrival) ?? new Answer(SendOutcome.Sent));
+        return ToResult(TryEnqueue(type, payload, options.Headers, options.Election, arrival) ?? new Answer(SendOutcome.Sent));
     }
 
     public async ValueTask<Answer> RequestAsync(int type, MessagePayload payload, RequestOptions options, CancellationToken cancellationToken)
@@ -52,7 +52,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
             MayWait = !options.MovesOn,
             Hops = HandlerCall.HopsOfSend,
         };
-        return TryEnqueue(type, payload, options.Headers, arrival)
+        return TryEnqueue(type, payload, options.Headers, options.Election, arrival)
             ?? await WaitAsync(answer, handling, options.Timeout, cancellationToken).ConfigureAwait(false);
     }
 
@@ -79,7 +79,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
     }
 
     /// <summary>Queues a message for its handler, so calls keep their order. Returns the outcome if no handler takes it.</summary>
-    private Answer? TryEnqueue(int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, in Arrival arrival)
+    private Answer? TryEnqueue(int type, in MessagePayload payload, IReadOnlyDictionary<string, string>? headers, string? election, in Arrival arrival)
     {
         var verb = arrival.Mode == MessageMode.Request ? MessageVerb.Request : MessageVerb.Message;
         var found = messaging.Handlers.Find(type, verb, payload);
@@ -97,6 +97,7 @@ internal sealed class OwnDelivery(INodeContext host, MessagingService messaging)
             Created = host.TimeProvider.GetUtcNow(),
             Delivery = arrival.Mode == MessageMode.BestEffort ? Delivery.BestEffort : Delivery.Reliable,
             Headers = headers is null ? MessageLimits.EmptyHeaders : new Dictionary<string, string>(headers, StringComparer.Ordinal),
+            Election = election,
             Payload = payload.Copy(), // a context stays valid after the caller has reused its memory
         };
         return messaging.Queue.TryEnqueue(found, context, arrival);

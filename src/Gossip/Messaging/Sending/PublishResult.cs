@@ -12,6 +12,9 @@ namespace Gossip;
 /// <param name="Error">A description of the failure, or null on success.</param>
 public readonly record struct PublishedTarget(NodeInstance Target, string? QueueGroup, SendOutcome Outcome, string? Error)
 {
+    /// <summary>The name by which logs, metrics and the tool show the target. See <see cref="NodeId.DisplayName"/>.</summary>
+    public string TargetName => Target.Id.DisplayName;
+
     /// <summary>Whether the outcome is <see cref="SendOutcome.Sent"/> or <see cref="SendOutcome.Handled"/>.</summary>
     public bool Succeeded => Outcome is SendOutcome.Sent or SendOutcome.Handled;
 }

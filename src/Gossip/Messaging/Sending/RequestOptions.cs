@@ -43,6 +43,9 @@ public sealed record RequestOptions
     /// <inheritdoc cref="SendOptions.MovesOn"/>
     internal bool MovesOn { get; init; }
 
+    /// <inheritdoc cref="SendOptions.Election"/>
+    internal string? Election { get; init; }
+
     /// <inheritdoc cref="SendOptions.Topic"/>
     internal string? Topic { get; init; }
 

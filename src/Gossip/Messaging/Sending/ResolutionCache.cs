@@ -1,11 +1,16 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Runtime;
 
 namespace Gossip.Messaging;
 
 /// <summary>Keeps the recipients of targets for one view.</summary>
-internal sealed class RecipientCache : ResolutionCache<object, ImmutableArray<Target.Recipient>>;
+internal sealed class RecipientCache(INodeContext node) : ResolutionCache<object, ImmutableArray<Target.Recipient>>
+{
+    /// <summary>These outlast the views.</summary>
+    public RecentChoices Choices { get; } = new(node);
+}
 
 /// <summary>Keeps what tags, topics or targets resolve to, until the state changes that they were resolved in. Thread-safe; reads take no lock.</summary>
 /// <param name="comparer">Compares the keys, or null.</param>

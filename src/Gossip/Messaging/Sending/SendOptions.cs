@@ -50,6 +50,9 @@ public sealed record SendOptions
     /// <summary>The <see cref="Messaging.Arrival.Hops"/> of a message that the calling code sends. No handler can wait for one without an outcome.</summary>
     internal int HopsOfSend() => IsPosted || Delivery == Delivery.BestEffort ? 0 : Messaging.HandlerCall.HopsOfSend;
 
+    /// <summary>The election that the receiver must lead, or null.</summary>
+    internal string? Election { get; init; }
+
     /// <summary>The topic of a call, for its <see cref="Messaging.CallKind"/>, or null.</summary>
     internal string? Topic { get; init; }
 

@@ -8,19 +8,29 @@ public sealed class MetadataFilter
     private const string Wildcard = "*";
     private const char ContainsPrefix = '~';
 
-    private readonly Func<string, bool>? _condition; // null if any value matches
-    private readonly string _criterion;
+    private readonly Test _test;
+    private readonly string _text;
 
-    private MetadataFilter(string key, string criterion, Func<string, bool>? condition)
+    private MetadataFilter(string key, Test test, string text)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
         Key = key;
-        _criterion = criterion;
-        _condition = condition;
+        _test = test;
+        _text = text;
+    }
+
+    internal enum Test
+    {
+        Exists,
+        IsEqual,
+        Contains,
     }
 
     /// <summary>The key, which is case-sensitive.</summary>
     public string Key { get; }
+
+    /// <summary>Equal for filters that match the same members.</summary>
+    internal (string Key, Test Test, string Text) Identity => (Key, _test, _text);
 
     /// <summary>Creates a filter for an exact value.</summary>
     /// <param name="key">The key, which is case-sensitive.</param>
@@ -30,14 +40,14 @@ public sealed class MetadataFilter
     public static MetadataFilter IsEqual(string key, string value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        return new MetadataFilter(key, value, text => text == value);
+        return new MetadataFilter(key, Test.IsEqual, value);
     }
 
     /// <summary>Creates a filter that matches if the key exists, whatever its value.</summary>
     /// <param name="key">The key, which is case-sensitive.</param>
     /// <returns>The filter.</returns>
     /// <exception cref="ArgumentException">The key is empty.</exception>
-    public static MetadataFilter Exists(string key) => new(key, Wildcard, null);
+    public static MetadataFilter Exists(string key) => new(key, Test.Exists, Wildcard);
 
     /// <summary>Creates a filter for values that contain a substring.</summary>
     /// <param name="key">The key, which is case-sensitive.</param>
@@ -47,7 +57,7 @@ public sealed class MetadataFilter
     public static MetadataFilter Contains(string key, string part)
     {
         ArgumentNullException.ThrowIfNull(part);
-        return new MetadataFilter(key, ContainsPrefix + part, text => text.Contains(part, StringComparison.Ordinal));
+        return new MetadataFilter(key, Test.Contains, part);
     }
 
     /// <summary>
@@ -74,10 +84,15 @@ public sealed class MetadataFilter
     public bool Matches(ClusterMember member)
     {
         ArgumentNullException.ThrowIfNull(member);
-        return member.Metadata.TryGetValue(Key, out var value) && _condition?.Invoke(value.ToString()) != false;
+        return member.Metadata.TryGetValue(Key, out var value) && _test switch
+        {
+            Test.IsEqual => value.ToString() == _text,
+            Test.Contains => value.ToString().Contains(_text, StringComparison.Ordinal),
+            _ => true,
+        };
     }
 
     /// <summary>Formats the key and the criterion.</summary>
     /// <returns>The text.</returns>
-    public override string ToString() => $"{Key}={_criterion}";
+    public override string ToString() => _test == Test.Contains ? $"{Key}={ContainsPrefix}{_text}" : $"{Key}={_text}";
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Silos;
 
@@ -9,39 +8,63 @@ namespace Gossip.Messaging;
 /// A target that chooses one recipient for each message, among those that are most likely to answer. It ignores recipients that are dead, have left or are
 /// not members.
 /// </summary>
-internal sealed class OneOf(Target among, Func<ulong, int, int> choose) : Target
+internal sealed class OneOf : Target
 {
-    private long _calls = -1;
+    private readonly Target _among;
+    private readonly Choice _choice;
 
-    /// <summary>Chooses the recipients round-robin, in the order of their node ids.</summary>
-    public static OneOf CreateRoundRobin(Target among) => new(among, static (call, count) => (int)(call % (ulong)count));
-
-    /// <summary>Chooses a random recipient. It hashes the call counter, because a shared random number generator would need a lock.</summary>
-    public static OneOf CreateRandom(Target among, ulong seed) => new(among, (call, count) => (int)(SeededRandom.Mix(seed + call) % (ulong)count));
-
-    public Target Among => among;
-
-    internal override bool MayIncludeSender => among.MayIncludeSender;
-
-    internal override WantedTags? WantedTags => among.WantedTags;
-
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) =>
-        Choose(among.Resolve(host, routing, cache));
-
-    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => Choose([.. among.Select(routing)]);
-
-    internal override Target Without(NodeId id) => new OneOf(among.Without(id), choose) { _calls = _calls };
-
-    private protected override Target AddSender() => new OneOf(among.IncludingSelf(), choose);
-
-    private ImmutableArray<Recipient> Choose(ImmutableArray<Recipient> all)
+    private OneOf(Target among, Choice choice)
     {
-        var candidates = all.RemoveAll(static recipient => recipient.Preference != Preference.Ready); // usually the same array
-        if (candidates.IsEmpty && all.Min(static recipient => recipient.Preference) is { } best)
+        _among = among;
+        _choice = choice;
+    }
+
+    /// <inheritdoc cref="Choice.MovesOnFromAnyMember"/>
+    public bool MovesOnFromAnyMember => _choice.MovesOnFromAnyMember;
+
+    internal override Target Candidates => _among;
+
+    internal override bool MayIncludeSender => _among.MayIncludeSender;
+
+    internal override Wanted? Wanted => _among.Wanted;
+
+    /// <summary>A target that has one recipient already leaves nothing to choose.</summary>
+    public static Target Create(Target among, Choice choice) => among is OneOf or LeaderTarget ? among : new OneOf(among, choice);
+
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache)
+    {
+        var known = cache.For(routing, changes: 0);
+        var key = _among.CacheKey is { } among ? new Key(among, _choice.NumberKey) : null;
+        if (key is null || !known.TryGet(key, out var preferred))
         {
-            candidates = all.RemoveAll(recipient => recipient.Preference != best);
+            preferred = FindPreferred(_among.Resolve(host, routing, cache));
+            if (key is not null)
+            {
+                known.Add(key, preferred, preferred.Length);
+            }
         }
 
-        return candidates.IsEmpty ? [] : [candidates[choose((ulong)Interlocked.Increment(ref _calls), candidates.Length)]];
+        return preferred.IsEmpty ? [] : [preferred[_choice.Choose(preferred, cache.Choices)]];
     }
+
+    /// <summary>Only explanations select without resolving, and those concern all candidates.</summary>
+    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => _among.Select(routing);
+
+    internal override Target Without(NodeId id) => new OneOf(_among.Without(id), _choice.Copy());
+
+    internal override Target Narrow(MemberCondition condition) => new OneOf(_among.Narrow(condition), _choice);
+
+    private protected override Target AddSender() => new OneOf(_among.IncludingSelf(), _choice.Copy());
+
+    private ImmutableArray<Recipient> FindPreferred(ImmutableArray<Recipient> all)
+    {
+        var best = all.Min(RankOf);
+        return best is null ? [] : all.RemoveAll(recipient => RankOf(recipient) != best); // usually the same array
+    }
+
+    private (Preference, bool LacksNumber)? RankOf(Recipient recipient) => recipient.Preference is { } preference
+        ? (preference, _choice.NumberKey is { } key && LeastChoice.NumberOf(recipient, key) is null)
+        : null;
+
+    private sealed record Key(object Among, string? NumberKey);
 }

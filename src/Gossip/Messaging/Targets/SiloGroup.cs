@@ -5,7 +5,7 @@ using Gossip.Silos;
 namespace Gossip.Messaging;
 
 /// <summary>A target for all silos, or for those with a tag. The sender can be one of them.</summary>
-internal sealed class SiloGroup(string? tag) : Target.Members
+internal sealed class SiloGroup(string? tag) : MemberGroup
 {
     private readonly string? _tag = tag;
 
@@ -13,7 +13,9 @@ internal sealed class SiloGroup(string? tag) : Target.Members
 
     internal override bool MayIncludeSender => true;
 
-    internal override WantedTags? WantedTags => _tag is null ? null : new(_tag, IsForSilos: true);
+    internal override Wanted? Wanted => _tag is null ? null : new WantedTags(_tag, IsForSilos: true);
+
+    private Target StandIns => (_tag is null ? All : Tag(_tag)).IncludingSelf();
 
     // The routing state cannot decide this, because an Orleans client that is a member has one too.
     public override bool Includes(ClusterMember member) => SiloMetadata.AddressOf(member) is not null && (_tag is null || member.HasTag(_tag));
@@ -23,14 +25,8 @@ internal sealed class SiloGroup(string? tag) : Target.Members
 
     public override int GetHashCode() => HashCode.Combine(_tag);
 
-    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache)
-    {
-        if (!routing.MembersStandForSilos)
-        {
-            return base.Resolve(host, routing, cache);
-        }
+    internal override ImmutableArray<Recipient> Resolve(INodeContext host, RoutingSnapshot routing, RecipientCache cache) =>
+        routing.MembersStandForSilos ? StandIns.Resolve(host, routing, cache) : base.Resolve(host, routing, cache);
 
-        var members = _tag is null ? All : Tag(_tag);
-        return members.IncludingSelf().Resolve(host, routing, cache);
-    }
+    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => routing.MembersStandForSilos ? StandIns.Select(routing) : base.Select(routing);
 }

@@ -3,15 +3,29 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>The tags by which a target selects, for the error when it selects no node.</summary>
-/// <param name="Condition">A tag, or an expression of tags.</param>
-/// <param name="IsForSilos">Whether the target selects only silos.</param>
-internal readonly record struct WantedTags(string Condition, bool IsForSilos = false)
+/// <summary>What a target selects by, for the error when it selects no node. Equal ones have the same explanation.</summary>
+internal abstract record Wanted
 {
     private const int MaxListed = 20;
 
+    public abstract string Explain(RoutingSnapshot routing);
+
+    protected static string Quote(string text) => $"'{UntrustedText.Clean(text, UntrustedText.MaxQuoted)}'";
+
+    protected static string List(List<string> texts)
+    {
+        var more = texts.Count > MaxListed ? $" and {texts.Count - MaxListed} more" : "";
+        return string.Join(", ", texts.Take(MaxListed).Select(Quote)) + more;
+    }
+}
+
+/// <summary>The tags by which a target selects.</summary>
+/// <param name="Condition">A tag, or an expression of tags.</param>
+/// <param name="IsForSilos">Whether the target selects only silos.</param>
+internal sealed record WantedTags(string Condition, bool IsForSilos = false) : Wanted
+{
     /// <summary>Names the condition and the known tags. Those that differ only in case come first.</summary>
-    public string Explain(RoutingSnapshot routing)
+    public override string Explain(RoutingSnapshot routing)
     {
         var condition = Condition;
         var onlySilos = IsForSilos && !routing.MembersStandForSilos;
@@ -32,9 +46,35 @@ internal readonly record struct WantedTags(string Condition, bool IsForSilos = f
             return $"{wanted} None has any tag. Set Gossip:Tags on the receivers.";
         }
 
-        var more = known.Count > MaxListed ? $" and {known.Count - MaxListed} more" : "";
-        return $"{wanted} The known tags are {string.Join(", ", known.Take(MaxListed).Select(Quote))}{more}. Tags are case-sensitive.";
+        return $"{wanted} The known tags are {List(known)}. Tags are case-sensitive.";
     }
+}
 
-    private static string Quote(string tag) => $"'{UntrustedText.Clean(tag, UntrustedText.MaxQuoted)}'";
+/// <summary>The condition that narrows a target.</summary>
+internal sealed record WantedMetadata(Target Among, MemberCondition Condition) : Wanted
+{
+    /// <summary>Names the condition, and what the members have in its place.</summary>
+    public override string Explain(RoutingSnapshot routing)
+    {
+        var members = Among.Select(routing).Select(static recipient => recipient.Member).OfType<ClusterMember>().ToList();
+        if (members.Count == 0)
+        {
+            return Among.Wanted?.Explain(routing) ?? "The target has no member, even without its condition.";
+        }
+
+        var wanted = $"Of {members.Count} {(members.Count == 1 ? "member" : "members")}, none meets the condition {Quote(Condition.Text)}.";
+        var entries = members.SelectMany(static member => member.Metadata).Where(static entry => !SiloMetadata.IsOwnKey(entry.Key)).ToList();
+        var ofKey = entries.FindAll(entry => entry.Key == Condition.Key);
+        var seen = (ofKey.Count > 0 ? ofKey : entries).Select(static entry => $"{entry.Key}={entry.Value}").Distinct(StringComparer.Ordinal);
+        return entries.Count == 0
+            ? $"{wanted} None has any metadata. Set Gossip:Metadata on the receivers."
+            : $"{wanted} They have {List([.. seen.Order(StringComparer.Ordinal)])}. Metadata is case-sensitive, and can be a few seconds old.";
+    }
+}
+
+/// <summary>The leader of an election, which was not found in time.</summary>
+internal sealed record WantedLeader(string Election, string? Cause) : Wanted
+{
+    public override string Explain(RoutingSnapshot routing) =>
+        $"No leader of {Quote(Election)} was found within the timeout. {Cause ?? "Check the name, and that a node runs that leader service."}";
 }

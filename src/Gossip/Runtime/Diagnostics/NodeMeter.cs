@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
 
@@ -17,7 +16,8 @@ internal sealed class NodeMeter(Meter meter, ILogger logger) : IDisposable
 
     public Tag NodeTag => new("gossip.node", _node);
 
-    public void Begin(NodeId node) => _node = node.ToString(null, CultureInfo.InvariantCulture);
+    /// <param name="node">The node's <see cref="ClusterMember.Name"/>.</param>
+    public void Begin(string node) => _node = node;
 
     public void Counter(string name, string unit, string description, Func<long> read) => Counter<long>(name, unit, description, () => [(read(), [])]);
 

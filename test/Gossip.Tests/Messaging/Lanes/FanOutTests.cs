@@ -137,7 +137,7 @@ public sealed class FanOutTests : IDisposable
         listener.SetMeasurementEventCallback<double>((_, _, tags, _) =>
             recorded.Enqueue($"{tags.ToArray().FirstOrDefault(static tag => tag.Key == "error.type").Value}"));
         listener.Start();
-        _sender.Meter.Begin(_sender.Id);
+        _sender.Meter.Begin(_sender.Id.Prefix);
         FailOnDemand();
         var workers = Target.Tag("worker");
         await _cluster.Run(SendAsync(workers, failing: 0)).InTime(); // begins the second, which never ends

@@ -145,7 +145,8 @@ public class MiddlewareTests
         listener.SetMeasurementEventCallback<double>((_, seconds, tags, _) =>
         {
             var all = tags.ToArray().ToDictionary(tag => tag.Key, tag => tag.Value);
-            measured.Add((seconds, (int)all["gossip.message.type"]!, (string?)all.GetValueOrDefault("error.type")));
+            measured.Add((seconds, int.Parse((string)all["gossip.message.type"]!, System.Globalization.CultureInfo.InvariantCulture),
+                (string?)all.GetValueOrDefault("error.type")));
         });
         listener.Start();
         b.Messages.Handle(Type, (_, _) => default);

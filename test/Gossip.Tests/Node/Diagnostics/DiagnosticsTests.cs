@@ -165,7 +165,7 @@ public sealed partial class DiagnosticsTests
         listener.Start();
         await using var first = await StartAsync();
         await using var second = await StartAsync(first);
-        nodes = [first.Id.ToString(), second.Id.ToString()];
+        nodes = [first.View.Local.Name, second.View.Local.Name];
         using var handler = second.Messages.Handle(TextType, static (_, _) => ValueTask.CompletedTask);
         using var failing = second.Messages.HandleRequest(TextType, static (_, _) => throw new FormatException("no figure"));
         await using var subscription = await second.Topics.SubscribeAsync("orders.*", static (_, _) => default, cancellationToken: Cancellation);
@@ -270,7 +270,7 @@ public sealed partial class DiagnosticsTests
         listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) =>
         {
             var labels = tags.ToArray().ToDictionary(static tag => tag.Key, static tag => tag.Value as string);
-            if (labels["gossip.node"] == node.Id.ToString())
+            if (labels["gossip.node"] == node.View.Local.Name)
             {
                 values[instrument.Name] = values.GetValueOrDefault(instrument.Name) + value;
                 if ((labels.GetValueOrDefault("gossip.message.type") ?? labels.GetValueOrDefault("messaging.destination.name")) is { } label)

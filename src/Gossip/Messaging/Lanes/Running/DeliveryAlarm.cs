@@ -47,7 +47,7 @@ internal sealed partial class DeliveryAlarm(LaneTable table, NodeInstance target
     [LoggerMessage(431, LogLevel.Information, "Messages are reaching silo {Silo} again.")]
     private static partial void LogEnded(ILogger logger, string silo);
 
-    private static string NameOf(ClusterMember silo) => SiloMetadata.AddressOf(silo) ?? silo.Name;
+    private static string NameOf(ClusterMember silo) => SiloMetadata.AddressOf(silo) is { } address ? $"{address} (node {silo.Name})" : silo.Name;
 
     private ClusterMember? FindSilo()
     {
