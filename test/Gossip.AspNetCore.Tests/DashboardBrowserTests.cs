@@ -133,7 +133,7 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         // A real node is in this state only for a moment.
         var shown = await page.EvaluateAsync<string>("""
             () => {
-              showRegisters({ ...latest.table, hasQuorum: false, diagnosis: 'b has not opened its store yet.' });
+              showRegisters({ ...latest.table, hasQuorum: false, diagnosis: 'b has not opened its store yet.' }, []);
               return at('troubles').textContent;
             }
             """);

@@ -85,7 +85,7 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
         Assert.Equal(
             $"silo 7 Active {SiloKey} 30000",
             $"{silo.GetProperty("name")} {silo.GetProperty("status")} {silo.GetProperty("address")} {silo.GetProperty("gatewayPort")}");
-        Assert.Matches($@"^NAME +STATUS +ADDRESS.*\nsilo 7 +Active +{SiloKey} ", text);
+        Assert.Matches($@"^NODE +STATUS +ADDRESS.*\n\S+ +Active +{SiloKey} .* silo 7", text);
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class SilosVerbTests : IAsyncDisposable
         var json = await ToolCluster.RunUntilAsync("Active", Silos("--timeout", "1s", "--json"));
 
         Assert.Equal(ExitCode.Success, text.ExitCode);
-        Assert.Matches(@"\nsilo 7 +Active .* unknown\r?\n", text.Output);
+        Assert.Matches(@" Active .* silo 7 +unknown\r?\n", text.Output);
         var silo = Assert.Single(JsonElement.Parse(json.Output).EnumerateArray());
         Assert.True(silo.GetProperty("isCordonUnknown").GetBoolean());
         Assert.False(silo.TryGetProperty("cordon", out _)); // programs for 0.6 take any value for a cordon
@@ -40,7 +40,7 @@ public sealed class SilosVerbTests : IAsyncDisposable
 
         var member = await _nodes.AddAsync(Cordoned);
 
-        Assert.Matches($@"\nsilo 7 +Active .* {member.View.Local.Name} +cordoned\r?\n", (await run.EndAsync()).Output);
+        Assert.Matches($@"\n{member.View.Local.Name} +Active .* silo 7 +cordoned\r?\n", (await run.EndAsync()).Output);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class SilosVerbTests : IAsyncDisposable
 
         var result = await new ToolRun(Silos("--timeout", "10m")).EndAsync(); // a wait of that length would end the test
 
-        Assert.Matches(@"\nsilo 7 +Active .* unknown\r?\n", result.Output);
+        Assert.Matches(@" Active .* silo 7 +unknown\r?\n", result.Output);
     }
 
     [Fact]

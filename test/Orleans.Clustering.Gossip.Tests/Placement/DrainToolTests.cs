@@ -27,7 +27,7 @@ public sealed class DrainToolTests : IAsyncDisposable
         var node = _cluster[1].Get<GossipNode>().Id.DisplayName;
 
         var listed = await RunAsync("shell", input: $"silos cordon {node}\nsilos\n");
-        Assert.Matches($@"^{node} is cordoned.\nNAME +STATUS +ADDRESS +HOST +STARTED +NODE +CORDON\n(.*\n)?{node} +Active .* {node} +cordoned\n", listed);
+        Assert.Matches($@"^{node} is cordoned.\nNODE +STATUS +ADDRESS +HOST +STARTED +NAME IN ORLEANS +CORDON\n(.*\n)?{node} +Active .* cordoned\n", listed);
         Assert.Equal([0], await _cluster.FindAsync(_cluster.New<PlainTally>(20)));
 
         Assert.Equal($"{AddressOf(1)} is drained: 20 moved.\n", await RunAsync($"silos drain {AddressOf(1)}"));

@@ -25,7 +25,7 @@ public sealed class SiloListTests : IAsyncDisposable
         var (output, _) = await RunAsync("silos cordon web-1", "silos", "silos --json");
 
         Assert.Equal(["", "cordoned"], [_cluster.StateOf(0), _cluster.StateOf(1)]);
-        Assert.Matches(@"^web-1 is cordoned.\nNAME .* NODE +CORDON\nfirst +Active .* first\nsecond +Active .* second +cordoned\n", output);
+        Assert.Matches(@"^web-1 is cordoned.\nNODE .* NAME IN ORLEANS +CORDON\nfirst +Active .* web-0\nsecond +Active .* web-1 +cordoned\n", output);
         Assert.Equal(["first first web-0", "second second web-1"], NamesInJson(output));
 
         (output, _) = await RunAsync("silos drain web-1", "silos uncordon second");
@@ -61,7 +61,7 @@ public sealed class SiloListTests : IAsyncDisposable
 
         var (output, _) = await RunAsync("silos cordon long", "silos", "silos --json");
 
-        Assert.Matches("\nlong +Active .* long +cordoned\nodd +Active .* odd\n", output);
+        Assert.Matches("\nlong +Active .* cordoned\nodd +Active .* a\\?\\[2J .*\n", output);
         Assert.Equal(["long long ", "odd odd a?[2J \ufffd"], NamesInJson(output));
     }
 

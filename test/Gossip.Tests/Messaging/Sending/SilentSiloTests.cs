@@ -141,10 +141,12 @@ public sealed class SilentSiloTests
     }
 
     [Fact]
-    public void Long_silence_points_at_the_gossip_port()
+    public void Sentence_holds_for_a_blocked_gossip_port_and_for_a_node_that_is_cut_off_itself()
     {
-        Assert.DoesNotContain("gossip port", new SilentSilo("a:1@2", "b", Seconds: 70).ToString(), StringComparison.Ordinal);
-        Assert.Contains("gossip port", new SilentSilo("a:1@2", "b", Seconds: 200).ToString(), StringComparison.Ordinal);
+        var sentence = new SilentSilo("a:1@2", "b", Seconds: 4).ToString();
+
+        Assert.Contains("the path from here to its gossip port", sentence, StringComparison.Ordinal);
+        Assert.DoesNotContain("wait", sentence, StringComparison.Ordinal); // grain calls pass a blocked gossip port, and a sender may not have waited
     }
 
     private static string AddressOf(TestNode node) => $"{node.LocalEndpoint.ToIPEndPoint().Address}:11111@1";

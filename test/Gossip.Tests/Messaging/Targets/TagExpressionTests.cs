@@ -7,6 +7,11 @@ namespace Gossip.Tests.Messaging.Targets;
 /// <summary>Targets by tag expression and metadata, and targets that select one of several members.</summary>
 public class TagExpressionTests
 {
+    private readonly TestNode _sender = new MessagingCluster().Add([]);
+    private readonly Gossip.Messaging.RecipientCache _cache;
+
+    public TagExpressionTests() => _cache = new(_sender);
+
     [Theory]
     [InlineData("web", true)]
     [InlineData("Web", false)]
@@ -136,10 +141,10 @@ public class TagExpressionTests
         const int Rounds = 3000;
         var view = View(Member('a', ["w"]), Member('b', ["w"]), Member('c', ["w"]), Member('d', []));
         var next = Target.RoundRobin(Target.Tag("w"));
-        Assert.Equal("abcabc", string.Concat(Enumerable.Range(0, 6).Select(_ => Names(next, view))));
+        Assert.Equal("abcabc", string.Concat(Enumerable.Range(0, 6).Select(_ => Choose(next, view))));
 
         var any = Target.Random(Target.Tag("w"));
-        var drawn = Enumerable.Range(0, Rounds).Select(_ => Names(any, view)).CountBy(name => name).ToDictionary();
+        var drawn = Enumerable.Range(0, Rounds).Select(_ => Choose(any, view)).CountBy(name => name).ToDictionary();
         Assert.Equal(["a", "b", "c"], drawn.Keys.Order(StringComparer.Ordinal));
 
         // 1000 each, with a standard deviation of 26: none is off by six of them but once in 10^8 runs.
@@ -152,10 +157,10 @@ public class TagExpressionTests
         var (well, sick, gone) =
             (Member('a', ["w"]), Member('b', ["w"]) with { State = MemberState.Suspect }, Member('c', ["w"]) with { State = MemberState.Dead });
         var next = Target.RoundRobin(Target.Tag("w"));
-        Assert.Equal("aaa", string.Concat(Enumerable.Range(0, 3).Select(_ => Names(next, View(well, sick, gone)))));
-        Assert.Equal("b", Names(next, View(sick, gone)));
-        Assert.Equal("", Names(next, View(gone)));
-        Assert.Equal("", Names(Target.Random(Target.Node(gone.Id)), View(gone)));
+        Assert.Equal("aaa", string.Concat(Enumerable.Range(0, 3).Select(_ => Choose(next, View(well, sick, gone)))));
+        Assert.Equal("b", Choose(next, View(sick, gone)));
+        Assert.Equal("", Choose(next, View(gone)));
+        Assert.Equal("", Choose(Target.Random(Target.Node(gone.Id)), View(gone)));
     }
 
     private static MetadataMap OneNodeMetadata()
@@ -205,4 +210,7 @@ public class TagExpressionTests
     }
 
     private sealed record Expected(string Text, Func<string[], bool> IsTrue);
+
+    private string Choose(Target target, ClusterView view) =>
+        string.Concat(target.Resolve(_sender, new(view), _cache).Select(recipient => (char)(ushort)recipient.Instance.Id.LowBits));
 }
