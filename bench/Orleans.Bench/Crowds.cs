@@ -3,12 +3,9 @@ using System.Globalization;
 using System.Net.NetworkInformation;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using Orleans.Bench.Silos;
-using Orleans.Configuration;
-using StackExchange.Redis;
 
 namespace Orleans.Bench;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text;
 using Gossip;
 using Gossip.Codecs;
-using Gossip.Messaging;
 using Gossip.Tests.Transport;
 using Xunit;
 

@@ -1,4 +1,3 @@
-using Gossip.Messaging;
 using Gossip.Silos;
 using Gossip.Tests.Security;
 using Xunit;
