@@ -24,7 +24,7 @@ internal sealed partial record SilentSilo(
     public static SilentSilo Of(ClusterMember silo, DateTimeOffset now) => new(
         UntrustedText.Clean(SiloMetadata.AddressOf(silo), MaxTextLength),
         UntrustedText.Clean(silo.Name, MaxTextLength),
-        (int)Math.Clamp(Math.Ceiling((now - (silo.SilentSince ?? now)).TotalSeconds), 1, int.MaxValue));
+        (int)Math.Clamp((now - (silo.SilentSince ?? now)).TotalSeconds, 1, int.MaxValue));
 
     public override string ToString()
     {
