@@ -54,7 +54,8 @@ internal static class Targets
         var leading = candidate.Locks.LeadAsync("billing", (_, _) => done.Task);
 
         // The send waits until a node leads.
-        var result = await sender.Messages.SendAsync(Target.Leader("billing"), new Note("To the leader"), new SendOptions { Timeout = TimeSpan.FromMinutes(1) });
+        var patient = new SendOptions { Timeout = TimeSpan.FromMinutes(1) };
+        var result = await sender.Messages.SendAsync(Target.Leader("billing"), new Note("To the leader"), patient);
         result.EnsureHandled();
         done.SetResult();
         await leading;

@@ -50,9 +50,9 @@ internal static class TargetCost
             }
 
             var ratio = Median(rounds.Select(static round => round.Through / round.ToTag));
-            await output.WriteLineAsync(string.Create(
-                CultureInfo.InvariantCulture,
-                $"| {row} | {Median(rounds.Select(static round => round.ToTag)):0} | {Median(rounds.Select(static round => round.Through)):0} | {ratio:0.00} |"));
+            var toTag = Median(rounds.Select(static round => round.ToTag));
+            var through = Median(rounds.Select(static round => round.Through));
+            await output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"| {row} | {toTag:0} | {through:0} | {ratio:0.00} |"));
         }
     }
 

@@ -66,7 +66,7 @@ internal static class MessageTypeNames
     /// </summary>
     public static string Describe(int type) => type switch
     {
-        MessageTypeNumber.Publication => "gossip.publication",
+        MessageTypeNumber.Publication or MessageTypeNumber.Unregistered => "gossip.publication",
         119 => "gossip.silo-order",
         MessageTypeNumber.CacheStatus => "gossip.cache-status",
         121 => "gossip.signalr",

@@ -23,13 +23,14 @@ internal sealed record MemberCondition
         _description = description;
     }
 
-    /// <summary>The key that the condition reads, or null if only the application knows that.</summary>
-    public string? Key => _filter?.Key;
-
     public string Text => _filter?.ToString() ?? _description ?? "";
 
     /// <summary>Whether the view alone decides. A predicate can also read other state.</summary>
     public bool IsPure => _filter is not null;
+
+    /// <summary>Whether the condition has a key, in any case. Of a predicate, only the source text is known.</summary>
+    public bool Names(string key) =>
+        _filter is null ? Text.Contains($"\"{key}\"", StringComparison.OrdinalIgnoreCase) : key.Equals(_filter.Key, StringComparison.OrdinalIgnoreCase);
 
     public bool Matches(ClusterMember member) => _filter?.Matches(member) ?? _predicate!(member);
 

@@ -62,13 +62,19 @@ internal sealed record WantedMetadata(Target Among, MemberCondition Condition) :
             return Among.Wanted?.Explain(routing) ?? "The target has no member, even without its condition.";
         }
 
-        var wanted = $"Of {members.Count} {(members.Count == 1 ? "member" : "members")}, none meets the condition {Quote(Condition.Text)}.";
+        var earlier = Among.Wanted is WantedMetadata { Condition.Text: var text } ? $" with {Quote(text)}" : "";
+        var wanted = $"Of {members.Count} {(members.Count == 1 ? "member" : "members")}{earlier}, none meets the condition {Quote(Condition.Text)}.";
         var entries = members.SelectMany(static member => member.Metadata).Where(static entry => !SiloMetadata.IsOwnKey(entry.Key)).ToList();
-        var ofKey = entries.FindAll(entry => entry.Key == Condition.Key);
-        var seen = (ofKey.Count > 0 ? ofKey : entries).Select(static entry => $"{entry.Key}={entry.Value}").Distinct(StringComparer.Ordinal);
-        return entries.Count == 0
-            ? $"{wanted} None has any metadata. Set Gossip:Metadata on the receivers."
-            : $"{wanted} They have {List([.. seen.Order(StringComparer.Ordinal)])}. Metadata is case-sensitive, and can be a few seconds old.";
+        if (entries.Count == 0)
+        {
+            return $"{wanted} None has any metadata. Set Gossip:Metadata on the receivers.";
+        }
+
+        // An error may reach the application's users, so it shows no value that the condition does not concern.
+        var named = entries.FindAll(entry => Condition.Names(entry.Key));
+        var seen = named.Count > 0 ? named.Select(static entry => $"{entry.Key}={entry.Value}") : entries.Select(static entry => entry.Key);
+        var list = List([.. seen.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)]);
+        return $"{wanted} They have {(named.Count > 0 ? "" : "the keys ")}{list}. Metadata is case-sensitive, and can be a few seconds old.";
     }
 }
 
@@ -76,5 +82,5 @@ internal sealed record WantedMetadata(Target Among, MemberCondition Condition) :
 internal sealed record WantedLeader(string Election, string? Cause) : Wanted
 {
     public override string Explain(RoutingSnapshot routing) =>
-        $"No leader of {Quote(Election)} was found within the timeout. {Cause ?? "Check the name, and that a node runs that leader service."}";
+        $"No leader of {Quote(Election)} could take the message within the timeout. {Cause ?? "Check the name, and that a node runs that leader service."}";
 }

@@ -108,7 +108,7 @@ public sealed class LeaderTargetTests : IAsyncLifetime
         var request = await Assert.ThrowsAsync<MemberUnreachableException>(() => sender.RequestAsync<int, int>(Leader, 1, Token));
         Assert.All(
             [request.Message, Assert.Throws<GossipSendException>(result.EnsureHandled).Message],
-            static text => Assert.Contains("No leader of 'matchmaker' was found", text, StringComparison.Ordinal));
+            static text => Assert.Contains("No leader of 'matchmaker' could take", text, StringComparison.Ordinal));
 
         Stand(isHandlerPartOfTheWork: false);
         await FindLeaderAsync();

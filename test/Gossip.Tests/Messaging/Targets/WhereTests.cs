@@ -88,6 +88,7 @@ public sealed class WhereTests
     [Theory]
     [InlineData("match", "region", "EU", "Of 4 members, none meets the condition 'region=EU'. They have 'region=eu', 'region=us'.")]
     [InlineData("match", "Region", "eu", "Of 4 members, none meets the condition 'Region=eu'. They have 'region=eu', 'region=us'.")]
+    [InlineData("match", "zone", "eu", "Of 4 members, none meets the condition 'zone=eu'. They have the keys 'region'.")]
     [InlineData("lobby", "region", "eu", "No silo has the tag 'lobby'.")]
     public async Task Empty_result_names_the_condition_and_what_was_seen(string tag, string key, string value, string expected)
     {
@@ -98,6 +99,14 @@ public sealed class WhereTests
             await Assert.ThrowsAsync<MemberUnreachableException>(() => Sender.RequestAsync(target, Type, MessagePayload.Empty, cancellationToken: Token));
 
         Assert.All([send.Message, request.Message], text => Assert.Contains(expected, text, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Empty_result_names_an_earlier_condition()
+    {
+        var result = await SendAsync(Target.Silos().Where("region", "us").Where("region", "eu"));
+
+        Assert.Contains("Of 1 member with 'region=us', none", Assert.Throws<GossipSendException>(result.EnsureHandled).Message, StringComparison.Ordinal);
     }
 
     [Fact]
