@@ -6,6 +6,7 @@ using Orleans.Bench.Messages;
 using Orleans.Bench.Networks;
 using Orleans.Bench.Placement;
 using Orleans.Bench.Silos;
+using Orleans.Bench.Streams;
 
 using var ended = new CancellationTokenSource();
 Console.CancelKeyPress += (_, e) =>
@@ -43,6 +44,8 @@ switch (args)
         return await WaitingCalls.MeasureAsync(count, ended.Token);
     case ["clients", var runs] when IsCount(runs, out var count):
         return await Crowds.MeasureAsync(count, ended.Token);
+    case ["streams", var rounds] when IsCount(rounds, out var count):
+        return await StreamRows.MeasureAsync(count, ended.Token);
     case ["network"]:
         return await NetworkRows.MeasureAsync(ended.Token);
     case ["overload"]:
@@ -74,6 +77,7 @@ switch (args)
             filters ROUNDS   a message to five silos with a call filter, beside a grain service with that filter; needs root
             connections ROUNDS
                              grain service calls at each level of GrainConnections; needs root
+            streams ROUNDS   events a second and the time of one event beside Orleans' memory streams, and the drain of a backlog
             network          writes under latency, loss and a low bandwidth, beside etcd and grain calls; needs root and etcd
             clients RUNS     the start and the stop of a silo with 10 and 100 clients, and their idle traffic, beside Redis clustering
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service

@@ -79,7 +79,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var project = await NewProject.CreateAsync(workshop, "mvc", "Farm");
-        foreach (var package in "Caching FusionCache SignalR DataProtection Schedules ServiceDiscovery Clustering".Split(' '))
+        foreach (var package in "Caching FusionCache SignalR DataProtection Schedules ServiceDiscovery Clustering Streaming".Split(' '))
         {
             await project.AddPackageAsync($"Orleans.Gossip.{package}", workshop.Version);
         }

@@ -4,6 +4,7 @@ using Gossip.SiloProgram.Shop;
 #endif
 #if !PAST
 using Gossip.SiloProgram.Local;
+using Gossip.SiloProgram.Streams;
 using Gossip.SiloProgram.Table;
 using Gossip.SiloProgram.Twins;
 #endif
@@ -18,6 +19,7 @@ await (args[0] switch
 #if !PAST
     Protocol.Application => TwinProgram.RunAsync(args[1..]),
     TableProtocol.Application => TableProgram.RunAsync(args[1]),
+    StreamProtocol.Application => StreamProgram.RunAsync(args[1], args[2..]),
     "local" => LocalProgram.RunAsync(args[1], args[2..]),
 #endif
     _ => throw new ArgumentException($"There is no application '{args[0]}'."),

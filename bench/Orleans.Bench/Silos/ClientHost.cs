@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using Orleans.Bench.Streams;
 using Orleans.Configuration;
 using StackExchange.Redis;
 
@@ -30,6 +31,13 @@ internal static class ClientHost
             {
                 client.AddGossip(options => options.EncryptionKeys.Add(silo.Key!));
             }
+
+            _ = silo.Streams switch
+            {
+                StreamKind.Gossip => client.AddGossipStreams(StreamRows.Provider),
+                StreamKind.Memory => client.AddMemoryStreams(StreamRows.Provider),
+                _ => client,
+            };
         });
         return builder.Build();
     }

@@ -64,6 +64,9 @@ internal sealed record SiloSettings(
     /// <summary>Whether the silo has an incoming grain call filter, which reads the user and admits each call.</summary>
     public bool HasFilter { get; init; }
 
+    /// <summary>The silo's stream provider.</summary>
+    public Streams.StreamKind Streams { get; init; }
+
     /// <summary>How the silo guards Orleans' ports, or null for the default.</summary>
     public Clustering.Gossip.GrainConnections? GrainConnections { get; init; }
 }
@@ -133,6 +136,12 @@ internal static class Verb
 
     /// <summary>Writes to the store, to etcd or to a grain for a while, and returns what became of the calls.</summary>
     public const string Write = "write";
+
+    /// <summary>Returns the number of events that the silo's consumers have handled.</summary>
+    public const string HandledEvents = "handled-events";
+
+    /// <summary>Returns the milliseconds that single events have taken.</summary>
+    public const string EventDelays = "event-delays";
 
     /// <summary>Returns the bytes of the live objects.</summary>
     public const string Heap = "heap";

@@ -49,6 +49,8 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.PileUpCalls => await WaitingCalls.PileUpCallsAsync(services, NumberOf(command)),
         Verb.SendSteadily => await JsonSerializer.Deserialize<SteadyLoad>(command.Word)!.SendAsync(services),
         Verb.Write => await JsonSerializer.Deserialize<WriteLoad>(command.Word)!.RunAsync(services),
+        Verb.HandledEvents => Streams.EventReader.Handled,
+        Verb.EventDelays => Streams.EventReader.TakeDelays(),
         Verb.Heap => GC.GetTotalMemory(forceFullCollection: true),
         Verb.Compiled => Compiler.Seconds,
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using Orleans.Bench.Messages;
+using Orleans.Bench.Streams;
 using Orleans.Clustering.Gossip;
 using Orleans.Configuration;
 using StackExchange.Redis;
@@ -98,6 +99,12 @@ internal static class SiloHost
             });
         }
 
+        _ = settings.Streams switch
+        {
+            StreamKind.Gossip => silo.AddGossipStreams(StreamRows.Provider),
+            StreamKind.Memory => silo.AddMemoryStreams(StreamRows.Provider).AddGossipGrainStorage("PubSubStore"),
+            _ => silo,
+        };
         if (settings.HasFilter)
         {
             silo.AddIncomingGrainCallFilter(static call => RequestContext.Get("user") is "banned" ? throw new UnauthorizedAccessException() : call.Invoke());

@@ -1,3 +1,5 @@
+using Orleans.Streams;
+using Shop.Contracts;
 using Shop.Silo;
 using ConfigurationOptions = StackExchange.Redis.ConfigurationOptions;
 
@@ -7,12 +9,13 @@ builder.UseOrleans(silo =>
     switch (builder.Configuration["Shop:Table"])
     {
         case "Gossip":
-            silo.UseGossipClustering().AddGossipGrainStorage(CatalogGrain.Storage);
+            silo.UseGossipClustering().AddGossipGrainStorage(CatalogGrain.Storage).AddGossipStreams(Review.Streams);
             break;
         case "Redis":
             var redis = builder.Configuration.GetConnectionString("Redis")!;
             silo.UseRedisClustering(redis).AddGossip();
             silo.AddRedisGrainStorage(CatalogGrain.Storage, options => options.ConfigurationOptions = ConfigurationOptions.Parse(redis));
+            silo.AddMemoryStreams(Review.Streams, streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly));
             break;
         case var other:
             throw new InvalidOperationException($"Shop:Table is '{other}'. Set it to Gossip or Redis.");

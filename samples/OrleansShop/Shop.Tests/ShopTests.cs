@@ -24,6 +24,7 @@ public sealed class ShopTests : IDisposable
         await WaitForSilosAsync(shop, silos => silos.Count(silo => silo.Backlog == 0) == 3);
 
         await NewPriceReachesEachSiloAsync(shop);
+        await ReviewReachesItsGrainAsync(shop);
         await OrdersAvoidTheBusySiloAsync(shop);
         await DrainedSiloHandsOverItsBasketAsync(shop);
         await CrashedSiloReturnsWithThePricesAsync(shop);
@@ -37,6 +38,16 @@ public sealed class ShopTests : IDisposable
 
         // No wait: the call has returned after the handlers of all silos.
         Assert.Equal([new("ana", 3), new("ben", 3), new("cy", 3)], await GetAsync<Quote>(shop, "/prices/tea"));
+    }
+
+    private async Task ReviewReachesItsGrainAsync(ShopCluster shop)
+    {
+        using var response = await shop.Web.PutAsync("/reviews/tea/eve/5", null, Token);
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
+        while (await GetAsync<Review>(shop, "/reviews/tea") is not [{ Customer: "eve", Stars: 5 }])
+        {
+            await Task.Delay(200, Token);
+        }
     }
 
     private async Task OrdersAvoidTheBusySiloAsync(ShopCluster shop)

@@ -1,5 +1,6 @@
 using Gossip;
 using Orleans.Clustering.Gossip;
+using Orleans.Streams;
 using Shop.Contracts;
 using Shop.Web;
 
@@ -9,10 +10,10 @@ builder.UseOrleansClient(client =>
     switch (builder.Configuration["Shop:Table"])
     {
         case "Gossip":
-            client.UseGossipClustering();
+            client.UseGossipClustering().AddGossipStreams(Review.Streams);
             break;
         case "Redis":
-            client.UseRedisClustering(builder.Configuration.GetConnectionString("Redis")!).AddGossip();
+            client.UseRedisClustering(builder.Configuration.GetConnectionString("Redis")!).AddGossip().AddMemoryStreams(Review.Streams);
             break;
         case var other:
             throw new InvalidOperationException($"Shop:Table is '{other}'. Set it to Gossip or Redis.");
@@ -68,6 +69,14 @@ app.MapPost("/orders/{product}/{count:int:min(1)}", async (string product, int c
     var receipt = await messaging.RequestAsync(packer, new Order(product, count));
     return receipt is null ? Results.NotFound("This product has no price. Set one first.") : Results.Ok(receipt);
 });
+
+app.MapPut("/reviews/{product}/{customer}/{stars:int:range(1,5)}", async (string product, string customer, int stars, IClusterClient client) =>
+{
+    await client.GetStreamProvider(Review.Streams).GetStream<Review>(Review.Streams, product).OnNextAsync(new Review(customer, stars));
+    return Results.Accepted();
+});
+
+app.MapGet("/reviews/{product}", (string product, IGrainFactory grains) => grains.GetGrain<IReviewsGrain>(product).ListAsync());
 
 await app.RunAsync();
 

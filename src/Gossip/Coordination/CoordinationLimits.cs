@@ -19,6 +19,9 @@ internal static class CoordinationLimits
     /// <summary>The maximum size of all entries of a large store, in bytes. <see cref="ShareSizes"/> divides it.</summary>
     public const int LargeStoreBytes = 64 * 1024 * 1024;
 
+    /// <summary>The highest limit for the size of all queues, in bytes. They do not count towards <see cref="LargeStoreBytes"/>.</summary>
+    public const int MaxBacklogBytes = 64 * 1024 * 1024;
+
     /// <summary>The maximum size of all entries of a small store, in bytes. One transaction can be this large in either store.</summary>
     public const int SmallStoreBytes = MaxBytes - LockReserve;
 

@@ -54,7 +54,7 @@ internal sealed partial record CoordinationResult(
 [WireMessage]
 internal sealed partial record ShareResult([Field(1)] ShareKind Kind, [Field(2)] int Size = 0, [Field(3)] int Limit = 0, [Field(4)] int Evicted = 0)
 {
-    private bool IsWellFormed() => Kind is >= ShareKind.Application and <= ShareKind.Locks;
+    private bool IsWellFormed() => Kind is >= ShareKind.Application and <= ShareKind.Events;
 }
 
 /// <summary>The outcome of an operation. The numeric values are part of the wire format.</summary>

@@ -8,12 +8,14 @@ namespace Gossip.Coordination;
 /// <param name="Removed">The keys of entries to remove.</param>
 /// <param name="Rest">All of the state except its entries. Empty in all other pieces.</param>
 /// <param name="Bytes">In the last piece, the size of all entries. Another size reveals a missing piece, or pieces applied to the wrong state.</param>
+/// <param name="BacklogLimit">In the last piece, that of the state. A node that does not know queues refuses it, and so never miscounts their entries.</param>
 [WireMessage(RefusesUnknown = true)]
 internal readonly partial record struct StatePiece(
     [Field(1)] ImmutableArray<StoredEntry> Written,
     [Field(2)] ImmutableArray<RemovedEntry> Removed,
     [Field(3, IsOptional = true, Schema = nameof(SavedCoordination))] ReadOnlyMemory<byte> Rest = default,
-    [Field(4)] int Bytes = 0)
+    [Field(4)] int Bytes = 0,
+    [Field(5, Max = CoordinationLimits.MaxBacklogBytes)] int BacklogLimit = 0)
 {
     /// <summary>The size at which a piece is complete. Encoding or applying it takes a few milliseconds, so it barely delays voting.</summary>
     private const int UsualBytes = 256 * 1024;
@@ -53,7 +55,8 @@ internal readonly partial record struct StatePiece(
         }
 
         var rest = WireEncoding.Encode(state, SavedCoordination.WriteRest, state.Locks.Bytes + state.Store.Log.Bytes + CoordinationLimits.Overhead);
-        yield return WireEncoding.Encode(new StatePiece([], [], rest, state.Store.Bytes), Write, rest.Length + CoordinationLimits.Overhead);
+        var last = new StatePiece([], [], rest, state.Store.Bytes, state.BacklogLimit);
+        yield return WireEncoding.Encode(last, Write, rest.Length + CoordinationLimits.Overhead);
 
         byte[] Drain()
         {
@@ -82,7 +85,7 @@ internal readonly partial record struct StatePiece(
             return null;
         }
 
-        return saved.Restore(store) is { } whole ? whole with { IsLarge = true, LocalLeaseTime = state.LocalLeaseTime } : null;
+        return saved.Restore(store) is { } whole ? whole with { IsLarge = true, BacklogLimit = BacklogLimit, LocalLeaseTime = state.LocalLeaseTime } : null;
     }
 }
 

@@ -26,12 +26,12 @@ internal sealed class StreamCounters
 
     public void Register(NodeMeter meter, StreamQuota quota)
     {
-        meter.Gauge("gossip.streams", "{stream}", "Streams that are open or opening.", () => quota.Count);
-        meter.Counter("gossip.streams.opened", "{stream}", "Outgoing streams that another node accepted.", () => Opened.Value);
-        meter.Counter("gossip.streams.accepted", "{stream}", "Incoming streams that this node accepted.", () => Accepted.Value);
-        meter.Counter("gossip.streams.refused", "{stream}", "Incoming streams that this node refused.", () => Refused.Value);
-        meter.Counter("gossip.streams.aborted", "{stream}", "Streams that were aborted instead of being closed normally.", () => Aborted.Value);
-        meter.Counter("gossip.streams.received.bytes", "By", "Bytes received on streams.", () => BytesIn.Value);
-        meter.Counter("gossip.streams.sent.bytes", "By", "Bytes sent on streams.", () => BytesOut.Value);
+        meter.Gauge("gossip.streams", "{stream}", "Byte streams that are open or opening.", () => quota.Count);
+        meter.Counter("gossip.streams.opened", "{stream}", "Outgoing byte streams that another node accepted.", () => Opened.Value);
+        meter.Counter("gossip.streams.accepted", "{stream}", "Incoming byte streams that this node accepted.", () => Accepted.Value);
+        meter.Counter("gossip.streams.refused", "{stream}", "Incoming byte streams that this node refused.", () => Refused.Value);
+        meter.Counter("gossip.streams.aborted", "{stream}", "Byte streams that were aborted instead of being closed normally.", () => Aborted.Value);
+        meter.Counter("gossip.streams.received.bytes", "By", "Bytes received on byte streams.", () => BytesIn.Value);
+        meter.Counter("gossip.streams.sent.bytes", "By", "Bytes sent on byte streams.", () => BytesOut.Value);
     }
 }

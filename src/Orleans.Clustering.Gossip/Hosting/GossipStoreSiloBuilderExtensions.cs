@@ -90,7 +90,7 @@ public static class GossipStoreSiloBuilderExtensions
         return builder;
     }
 
-    private static void AddStore(IServiceCollection services)
+    internal static void AddStore(IServiceCollection services)
     {
         services.TryAddSingleton<SiloStore>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, StoreStart>());

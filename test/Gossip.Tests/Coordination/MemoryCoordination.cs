@@ -135,6 +135,12 @@ internal sealed class MemoryNode : ICoordination
         return ValueTask.FromResult(result);
     }
 
+    public ValueTask<CoordinationResult> AppendAsync(AppendToQueues append, CancellationToken cancellationToken)
+    {
+        _cluster.Apply(new EnlargeStore());
+        return ValueTask.FromResult(_cluster.Apply(append with { Floor = 1 }));
+    }
+
     public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (true)

@@ -51,7 +51,7 @@ public sealed class StoreBackupTests
     public async Task Import_skips_what_has_expired_since_the_export()
     {
         var backup = await _old.Store.ExportAsync(Stream.Null, cancellationToken: Token);
-        var plan = new ImportPlan(pages: null!, backup, overwrite: false, age: TimeSpan.FromMinutes(5));
+        var plan = new ImportPlan(pages: null!, backup, queues: null!, overwrite: false, age: TimeSpan.FromMinutes(5));
 
         Assert.Null(plan.Take(new BackupEntry("token", PayloadKind.Text, default, TimeSpan.FromMinutes(5))));
         Assert.Equal(TimeSpan.FromMinutes(15), plan.Take(new BackupEntry("session", PayloadKind.Text, default, TimeSpan.FromMinutes(20)))?.TimeToLive);

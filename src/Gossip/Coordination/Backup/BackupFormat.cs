@@ -19,8 +19,11 @@ internal static class BackupFormat
     /// <summary>The largest payload of a frame: twice the largest value. It bounds the memory of a reader.</summary>
     public const int MaxFrameBytes = 2 * 1024 * 1024;
 
+    /// <summary>The largest size of all entries, with the events of streams.</summary>
+    public const int MaxSize = CoordinationLimits.LargeStoreBytes + CoordinationLimits.MaxBacklogBytes;
+
     /// <summary>The largest backup: twice the largest store. It bounds the temporary copy of a stream that never ends.</summary>
-    public const int MaxFileBytes = 128 * 1024 * 1024;
+    public const int MaxFileBytes = 2 * MaxSize;
 
     public static ReadOnlySpan<byte> Signature => "GOSSIPBK"u8;
 }

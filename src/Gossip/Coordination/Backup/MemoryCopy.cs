@@ -7,7 +7,7 @@ namespace Gossip.Coordination;
 internal sealed class MemoryCopy : Stream
 {
     /// <summary>Enough for each export that fits in a store. An entry is smaller in a backup than the store counts it, and the header is one frame.</summary>
-    public const int MaxBytes = GossipStore.MaxSize + BackupFormat.MaxFrameBytes;
+    public const int MaxBytes = BackupFormat.MaxSize + BackupFormat.MaxFrameBytes;
 
     /// <summary>Large enough for the large object heap, where the garbage collector does not copy a chunk.</summary>
     private const int ChunkBytes = 256 * 1024;

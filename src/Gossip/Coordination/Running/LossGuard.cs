@@ -42,6 +42,17 @@ internal sealed class LossGuard(INodeContext node)
         }
     }
 
+    /// <exception cref="InvalidOperationException">The store would lose the entries of its queues.</exception>
+    public void CheckQueues(CoordinationHost host)
+    {
+        if (host.Agreement.Voters is { } voters && WouldBeLost(voters))
+        {
+            throw new InvalidOperationException(
+                "The events were not published: no member has a data directory, so they would be lost when all nodes stop. "
+                + "Set Table.DataDirectory or Table.AcceptLoss on the members.");
+        }
+    }
+
     private static bool MayLast(StoreEdit edit) => edit is AddToEntry or SetEntry { BoundTo: 0, TimeToLive.Ticks: 0 };
 
     /// <summary>Whether a counter expires or belongs to a lock. An increment keeps that, from the stored entry or from the same write.</summary>

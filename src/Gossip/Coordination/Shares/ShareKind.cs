@@ -9,6 +9,7 @@ internal enum ShareKind
     GrainState = 3,
     Cache = 4,
     Locks = 5,
+    Events = 6,
 }
 
 /// <summary>Assigns entries to shares, and describes the shares to users.</summary>
@@ -20,6 +21,7 @@ internal static class ShareKinds
     /// <remarks>The cache gives each entry a time to live and a header. Any other entry with its prefix is the application's.</remarks>
     public static ShareKind Of(StoredEntry entry) => entry.Key switch
     {
+        _ when entry.IsQueued => ShareKind.Events,
         var key when key.StartsWith("orleans/reminders/", StringComparison.Ordinal) => ShareKind.Reminders,
         var key when key.StartsWith("orleans/leases/", StringComparison.Ordinal) => ShareKind.Leases,
         var key when key.StartsWith("orleans/state/", StringComparison.Ordinal) => ShareKind.GrainState,
@@ -37,6 +39,7 @@ internal static class ShareKinds
         ShareKind.GrainState => "grain-state",
         ShareKind.Cache => "cache",
         ShareKind.Locks => "locks",
+        ShareKind.Events => "events",
         _ => "application",
     };
 
@@ -48,6 +51,7 @@ internal static class ShareKinds
         ShareKind.GrainState => "Clear the state of grains, end stream subscriptions, or keep the state in a database.",
         ShareKind.Cache => "A full cache evicts its oldest entries. Shorten their expiration, or use a larger cache, such as Redis.",
         ShareKind.Locks => "Hold fewer locks, or let fewer requests wait at the same time.",
+        ShareKind.Events => "The consumers of streams are behind or failing. Publish less, mend them, or raise GossipStreamOptions.MaxBacklogSize.",
         _ => "Delete entries, or let them expire with SetOptions.TimeToLive.",
     };
 

@@ -24,12 +24,18 @@ internal sealed partial record StoredEntry(
     [Field(6)]
     public long BoundTo { get; init; }
 
+    /// <summary>For an entry of a queue, its writer's clock as a <see cref="CoordinationChange.Floor"/>. Zero for any other entry.</summary>
+    [Field(7, Max = CoordinationLimits.MaxNumber)]
+    public long QueuedAt { get; init; }
+
+    public bool IsQueued => QueuedAt > 0;
+
     /// <summary>Encoded fields that only newer library versions understand. They are written back unchanged.</summary>
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
     /// <summary>Whether two entries are equal, with their bytes compared by content.</summary>
     public bool HasContentOf(StoredEntry other) =>
-        (Version, Key, Kind, Expires, BoundTo) == (other.Version, other.Key, other.Kind, other.Expires, other.BoundTo)
+        (Version, Key, Kind, Expires, BoundTo, QueuedAt) == (other.Version, other.Key, other.Kind, other.Expires, other.BoundTo, other.QueuedAt)
         && Value.Span.SequenceEqual(other.Value.Span) && Unknown.Span.SequenceEqual(other.Unknown.Span);
 }
 

@@ -86,10 +86,10 @@ internal sealed class NodeWatches(AgreementHost register, NodeReads reads, NodeL
     }
 
     /// <summary>Lets this node's watches see its own write without waiting for a notification. Thread-safe.</summary>
-    public void OnWritten(WriteStore write, long version)
+    public void OnWritten(IEnumerable<string> keys, long version)
     {
         var prefixes = _watches.Names.Prefixes;
-        if (!prefixes.IsEmpty && write.Edits.Any(edit => prefixes.PrefixesOf(edit.Key).Any()))
+        if (!prefixes.IsEmpty && keys.Any(key => prefixes.PrefixesOf(key).Any()))
         {
             versions.Advance(version);
         }

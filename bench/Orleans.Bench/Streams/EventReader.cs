@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Orleans.Streams;
+
+namespace Orleans.Bench.Streams;
+
+/// <summary>An event.</summary>
+/// <param name="SentAt">For a single event, the timestamp of its publication, and otherwise zero. All processes of a machine have the same clock.</param>
+/// <param name="Body">Its content.</param>
+[GenerateSerializer]
+internal sealed record Tick(long SentAt, byte[] Body);
+
+internal interface IEventReader : IGrainWithStringKey;
+
+/// <summary>Counts the events of this process.</summary>
+[ImplicitStreamSubscription(StreamRows.Provider)]
+internal sealed class EventReader : Grain, IEventReader
+{
+    private static readonly ConcurrentQueue<double> Delays = [];
+    private static long s_handled;
+
+    public static long Handled => Interlocked.Read(ref s_handled);
+
+    /// <summary>Gets the milliseconds that single events have taken since the last call.</summary>
+    public static double[] TakeDelays()
+    {
+        double[] delays = [.. Delays];
+        Delays.Clear();
+        return delays;
+    }
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken) =>
+        this.GetStreamProvider(StreamRows.Provider).GetStream<Tick>(StreamRows.Provider, this.GetPrimaryKeyString()).SubscribeAsync(static (tick, _) =>
+        {
+            if (tick.SentAt != 0)
+            {
+                Delays.Enqueue(Stopwatch.GetElapsedTime(tick.SentAt).TotalMilliseconds);
+            }
+
+            Interlocked.Increment(ref s_handled);
+            return Task.CompletedTask;
+        });
+}

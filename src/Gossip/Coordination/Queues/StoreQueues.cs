@@ -1,0 +1,62 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Gossip.Runtime;
+
+namespace Gossip.Coordination;
+
+/// <summary>One node's access to the queues of <see cref="QueueRules"/>. Thread-safe.</summary>
+internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
+{
+    /// <summary>Appends all values or none.</summary>
+    /// <param name="values">The values, at most <see cref="CoordinationLimits.MaxEdits"/>.</param>
+    /// <param name="limit">The size in bytes that all queues together may reach.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="CoordinationLimitException">The queues are full.</exception>
+    /// <exception cref="CoordinationUnavailableException">No majority answers, or the voters are too old.</exception>
+    public async Task AppendAsync(ImmutableArray<QueuedValue> values, int limit, CancellationToken cancellationToken)
+    {
+        var coordination = await source(cancellationToken).ConfigureAwait(false);
+        var result = await coordination.AppendAsync(new AppendToQueues(values, limit), cancellationToken).ConfigureAwait(false);
+        if (result.Outcome != CoordinationOutcome.Done)
+        {
+            throw result.Share is { } full ? StoreGrowth.CreateError(full) : QueueGate.CreateError("A voter");
+        }
+    }
+
+    /// <summary>Reads the entries of a queue in order, and then those that are appended. It waits through outages, and ends when the node stops.</summary>
+    /// <remarks>Each entry is read once, unless another store replaces this one. That one may have older entries, so all of them are read.</remarks>
+    public async IAsyncEnumerable<StoredEntry> FollowAsync(string queue, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        ReadAnswer? seen = null;
+        var isReplaced = true;
+        while (isReplaced)
+        {
+            isReplaced = false;
+            seen = null;
+            await foreach (var answer in source.WatchAsync(node, Ask, cancellationToken).ConfigureAwait(false))
+            {
+                isReplaced = seen is not null && (answer.Register != seen.Register || answer.Version < seen.Version);
+                if (isReplaced)
+                {
+                    break;
+                }
+
+                seen = answer with { Entries = [] };
+                foreach (var entry in answer.Entries.Where(static entry => entry.IsQueued))
+                {
+                    yield return entry;
+                }
+            }
+        }
+
+        ReadQuestion Ask() => new(ReadKind.Entries, queue) { From = QueueRules.KeyOf(queue, (seen?.Version ?? 0) + 1) };
+    }
+
+    /// <summary>Removes at most <see cref="CoordinationLimits.MaxEdits"/> entries. Some may be gone already.</summary>
+    public async Task RemoveAsync(IEnumerable<string> keys, CancellationToken cancellationToken)
+    {
+        var coordination = await source(cancellationToken).ConfigureAwait(false);
+        var deletions = keys.Distinct(StringComparer.Ordinal).Select(static key => new DeleteEntry(key));
+        await coordination.WriteAsync(new WriteStore([], [.. deletions]), cancellationToken).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,47 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Providers.Streams.Common;
+using Orleans.Serialization;
+using Orleans.Streams;
+
+namespace Orleans.Streaming.Gossip;
+
+/// <summary>A batch on its way to a consumer. Its token is its entry's version and its place there, so a repetition has the same.</summary>
+[GenerateSerializer, Immutable, Alias("gossip.streams.batch"), SerializationCallbacks(typeof(OnDeserializedCallbacks))]
+internal sealed class EventBatch : IBatchContainer, IOnDeserialized
+{
+    [Id(0)]
+    private readonly StoredBatch _stored;
+
+    [Id(1)]
+    private readonly EventSequenceTokenV2 _token;
+
+    [NonSerialized]
+    private Serializer _serializer;
+
+    public EventBatch(StoredBatch stored, EventSequenceTokenV2 token, Serializer serializer)
+    {
+        _stored = stored;
+        _token = token;
+        _serializer = serializer;
+    }
+
+    public StreamId StreamId => _stored.Stream;
+
+    public StreamSequenceToken SequenceToken => _token;
+
+    public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>() => _serializer.Deserialize<List<object?>>(_stored.Events)!
+        .Select((each, index) => Tuple.Create<T, StreamSequenceToken>((T)each!, _token.CreateSequenceTokenForEvent(_token.EventIndex + index)));
+
+    public bool ImportRequestContext()
+    {
+        if (_stored.Context is null)
+        {
+            return false;
+        }
+
+        RequestContextExtensions.Import(_serializer.Deserialize<Dictionary<string, object>>(_stored.Context));
+        return true;
+    }
+
+    public void OnDeserialized(DeserializationContext context) => _serializer = context.ServiceProvider.GetRequiredService<Serializer>();
+}

@@ -1,0 +1,17 @@
+namespace Orleans.Configuration;
+
+/// <summary>The options of a provider that <c>AddGossipStreams</c> adds. Its section of the configuration is <c>Orleans:Streaming:NAME</c>.</summary>
+public sealed class GossipStreamOptions
+{
+    /// <summary>
+    /// The number of queues that Orleans distributes among the silos: 1 to 8, and 8 by default. It can change at any time, and need not be the same on
+    /// silos and clients.
+    /// </summary>
+    public int Queues { get; set; } = Streaming.Gossip.Partitions.Count;
+
+    /// <summary>
+    /// The size in bytes that the undelivered events of all providers together may reach: 16 MiB by default, and at most 64 MiB. Beyond that, this
+    /// provider's publishers get a <see cref="global::Gossip.CoordinationLimitException"/>.
+    /// </summary>
+    public int MaxBacklogSize { get; set; } = 16 * 1024 * 1024;
+}

@@ -1,0 +1,21 @@
+using System.Globalization;
+using Gossip.Coordination;
+
+namespace Orleans.Streaming.Gossip;
+
+/// <summary>
+/// The queues that a provider has in the store. Their number is fixed, and Orleans' queues share them out, so no setting moves a stream or strands an event.
+/// </summary>
+internal static class Partitions
+{
+    public const int Count = 8;
+
+    /// <summary>Part of the stored format: another hash would let a stream's new events overtake its stored ones.</summary>
+    public static int Of(StreamId stream) => (int)(StableHash.ComputeHash(stream.FullKey.Span) % Count);
+
+    public static string KeyOf(string provider, int partition) =>
+        string.Create(CultureInfo.InvariantCulture, $"{QueueRules.Prefix}{Uri.EscapeDataString(provider)}/{partition}/");
+
+    /// <summary>Gets the partitions that one of Orleans' queues reads.</summary>
+    public static int[] OfQueue(int queue, int queues) => [.. Enumerable.Range(0, Count).Where(partition => partition % queues == queue)];
+}

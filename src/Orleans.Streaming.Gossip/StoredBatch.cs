@@ -1,0 +1,22 @@
+using Orleans.Serialization;
+
+namespace Orleans.Streaming.Gossip;
+
+/// <summary>The events of one call of a publisher. An entry of the store is an array of these, in Orleans' format.</summary>
+/// <param name="Stream">The stream.</param>
+/// <param name="Count">The number of events.</param>
+/// <param name="Events">The list of the events. Only consumers and filters read it, so a silo that passes it on need not know their types.</param>
+/// <param name="Context">The publisher's <see cref="RequestContext"/>, or null if that was empty.</param>
+[GenerateSerializer, Immutable, Alias("gossip.streams.stored-batch")]
+internal sealed record StoredBatch(
+    [property: Id(0)] StreamId Stream, [property: Id(1)] int Count, [property: Id(2)] byte[] Events, [property: Id(3)] byte[]? Context)
+{
+    /// <summary>More than the encoding adds to a batch and its entry.</summary>
+    private const int Overhead = 64;
+
+    /// <summary>An upper bound of the encoded size.</summary>
+    public int Size => Overhead + Stream.FullKey.Length + Events.Length + (Context?.Length ?? 0);
+
+    public static StoredBatch Create(Serializer serializer, StreamId stream, List<object?> events, Dictionary<string, object>? context) =>
+        new(stream, events.Count, serializer.SerializeToArray(events), context is { Count: > 0 } ? serializer.SerializeToArray(context) : null);
+}

@@ -1,0 +1,77 @@
+using Orleans.Streams;
+using Orleans.Streams.Filtering;
+
+namespace Orleans.Clustering.Gossip.Tests.Streams;
+
+internal interface IImplicitReader : IGrainWithStringKey
+{
+    Task DeactivateAsync();
+}
+
+internal interface IExplicitReader : IGrainWithStringKey
+{
+    Task SubscribeAsync(string stream, string? filter = null);
+
+    Task SubscribeToBatchesAsync(string stream);
+
+    Task SubscribeAndPublishAsync(string stream, int number);
+
+    Task UnsubscribeAsync();
+}
+
+[ImplicitStreamSubscription(Namespace)]
+internal sealed class ImplicitReader(StreamSite site) : Grain, IImplicitReader
+{
+    public const string Namespace = "implicit-reader";
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        var key = this.GetPrimaryKeyString();
+        return this.GetStreamProvider(StreamSite.Provider).GetStream<int>(Namespace, key).SubscribeAsync((number, _) => site.HandleAsync(key, number));
+    }
+
+    public Task DeactivateAsync()
+    {
+        DeactivateOnIdle();
+        return Task.CompletedTask;
+    }
+}
+
+internal sealed class ExplicitReader(StreamSite site) : Grain, IExplicitReader
+{
+    public const string Namespace = "explicit-reader";
+
+    private StreamSubscriptionHandle<int>? _subscription;
+
+    private string Key => this.GetPrimaryKeyString();
+
+    public async Task SubscribeAsync(string stream, string? filter) =>
+        _subscription = await StreamOf(stream).SubscribeAsync(new Observer(site, Key), null, filter);
+
+    /// <summary>Records the size of each batch.</summary>
+    public Task SubscribeToBatchesAsync(string stream) => StreamOf(stream).SubscribeAsync(items => site.HandleAsync(Key, items.Count));
+
+    /// <summary>The agent's first question to the new subscriber waits for the end of this call.</summary>
+    public async Task SubscribeAndPublishAsync(string stream, int number)
+    {
+        await SubscribeAsync(stream, filter: null);
+        await StreamOf(stream).OnNextAsync(number);
+        await site.HandleAsync("published", number);
+    }
+
+    public Task UnsubscribeAsync() => _subscription!.UnsubscribeAsync();
+
+    private IAsyncStream<int> StreamOf(string key) => this.GetStreamProvider(StreamSite.Provider).GetStream<int>(Namespace, key);
+
+    private sealed class Observer(StreamSite site, string key) : IAsyncObserver<int>
+    {
+        public Task OnNextAsync(int item, StreamSequenceToken? token = null) => site.HandleAsync(key, item);
+
+        public Task OnErrorAsync(Exception ex) => Task.CompletedTask;
+    }
+}
+
+internal sealed class EvenFilter : IStreamFilter
+{
+    public bool ShouldDeliver(StreamId streamId, object item, string? filterData) => filterData != "even" || (int)item % 2 == 0;
+}

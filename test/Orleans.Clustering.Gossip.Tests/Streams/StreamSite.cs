@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using Gossip;
+using Gossip.Coordination;
+using Gossip.Tests.Transport;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Orleans.Streams;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests.Streams;
+
+/// <summary>Silos and a client with the stream provider, and what their consumers have got.</summary>
+internal sealed class StreamSite : IAsyncDisposable, IStreamFailureHandler
+{
+    public const string Provider = "events";
+
+    private readonly ConcurrentDictionary<string, ConcurrentQueue<int>> _handled = new(StringComparer.Ordinal);
+
+    public SiloCluster Cluster { get; private set; } = null!;
+
+    /// <summary>Runs in a consumer, before an event counts as handled.</summary>
+    public Func<string, int, Task> OnEvent { get; set; } = static (_, _) => Task.CompletedTask;
+
+    public ConcurrentQueue<StreamId> Failures { get; } = [];
+
+    public bool ShouldFaultSubsriptionOnError => false;
+
+    public GossipStore Store => Cluster.Service<GossipStore>(Cluster.Test.Silos[0]);
+
+    public static async Task<StreamSite> StartAsync(
+        short silos = 1, Action<GossipStreamOptions>? configure = null, Action<StreamPullingAgentOptions>? agents = null, Action<ISiloBuilder>? more = null)
+    {
+        var site = new StreamSite();
+        site.Cluster = await SiloCluster.StartAsync(
+            silos,
+            silo =>
+            {
+                site.AddTo(silo).AddGossipStreams(Provider, configure, provider => provider.ConfigurePullingAgent(
+                    options => options.Configure(agents ?? (static _ => { }))));
+                more?.Invoke(silo);
+            },
+            options => options.Table!.Founding = silos == 1 ? TableFounding.Single : options.Table.Founding,
+            client => client.AddGossipStreams(Provider, configure));
+        return site;
+    }
+
+    public static int[] Numbers(int count) => [.. Enumerable.Range(0, count)];
+
+    public ISiloBuilder AddTo(ISiloBuilder silo) => silo.AcceptLoss()
+        .ConfigureServices(services => services.AddSingleton(this).AddKeyedSingleton<IStreamFailureHandler>(Provider, this));
+
+    /// <summary>Gets a stream whose consumer is the <see cref="ImplicitReader"/> with this key.</summary>
+    public IAsyncStream<int> Implicit(string key) => Stream(ImplicitReader.Namespace, key);
+
+    public IAsyncStream<int> Stream(string space, string key) => Cluster.Client.GetStreamProvider(Provider).GetStream<int>(space, key);
+
+    public async Task HandleAsync(string consumer, int number)
+    {
+        await OnEvent(consumer, number);
+        _handled.GetOrAdd(consumer, static _ => []).Enqueue(number);
+    }
+
+    public int[] HandledBy(string consumer) => [.. _handled.GetValueOrDefault(consumer) ?? []];
+
+    /// <summary>Waits for a number of events, and demands that they are the given ones.</summary>
+    public async Task ExpectAsync(string consumer, params int[] numbers)
+    {
+        await Awaiting.UntilAsync(() => HandledBy(consumer).Length >= numbers.Length);
+        Assert.Equal(numbers, HandledBy(consumer));
+    }
+
+    public async Task<int> CountEntriesAsync() => (await Store.ListAsync(QueueRules.Prefix, TestContext.Current.CancellationToken)).Count;
+
+    public Task UntilDrainedAsync() => Awaiting.UntilAsync(async () => await CountEntriesAsync() == 0);
+
+    public Task OnDeliveryFailure(GuidId subscriptionId, string streamProviderName, StreamId streamIdentity, StreamSequenceToken? sequenceToken)
+    {
+        Failures.Enqueue(streamIdentity);
+        return Task.CompletedTask;
+    }
+
+    public Task OnSubscriptionFailure(GuidId subscriptionId, string streamProviderName, StreamId streamIdentity, StreamSequenceToken? sequenceToken) =>
+        OnDeliveryFailure(subscriptionId, streamProviderName, streamIdentity, sequenceToken);
+
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+}
