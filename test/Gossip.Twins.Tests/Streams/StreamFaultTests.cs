@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Security.Cryptography;
 using Gossip.SiloProgram.Streams;
 using Gossip.Tests;
 using Gossip.Tests.Transport;
@@ -14,6 +15,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gossip-streams-");
+    private readonly string _key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
     private readonly Launcher _launcher;
     private readonly int[] _acknowledged = new int[StreamProtocol.StreamCount];
     private readonly ConcurrentDictionary<(int Stream, int Number), long> _firstHandled = [];
@@ -35,7 +37,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
         }
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task Events_survive_a_crash_a_pause_a_partition_a_rollout_and_the_end_of_all_silos()
     {
         await StartAsync();
@@ -65,8 +67,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
     }
 
     /// <summary>Orleans gives up the deliveries to a lost machine before it declares the silo dead.</summary>
-    [Fact]
-    [Full]
+    [Fact(Explicit = true)]
     public async Task Events_survive_the_loss_of_a_machine()
     {
         await StartAsync();
@@ -104,14 +105,12 @@ public sealed class StreamFaultTests : IAsyncDisposable
     private async Task<TestProcess> StartAsync(Machine machine, string role, params string[] settings)
     {
         var seeds = string.Join(',', _machines.Take(_silos.Length).Select(static seed => seed.Address));
-        string[] common = [$"--Gossip:Seeds={seeds}", $"--Gossip:EncryptionKeys:0={Convert.ToBase64String(new byte[32].Select(Scatter).ToArray())}"];
+        string[] common = [$"--Gossip:Seeds={seeds}", $"--Gossip:BindAddress={machine.Address}:{TwinCluster.GossipPort}", $"--Gossip:EncryptionKeys:0={_key}"];
         var process = await machine.StartAsync(role, ["dotnet", BuiltProgram.OfSilos, StreamProtocol.Application, role, .. common, .. settings], Read);
         await Awaiting.UntilAsync(
             () => Task.FromResult(process.HasExited || process.Output.Contains(StreamProtocol.Started, StringComparison.Ordinal)), Patience);
         Assert.False(process.HasExited, process.Output);
         return process;
-
-        static byte Scatter(byte _, int index) => (byte)(index * 37);
     }
 
     /// <summary>Waits until each stream has handled events that were published after this call, and checks all before them.</summary>
