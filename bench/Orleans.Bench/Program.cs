@@ -2,6 +2,7 @@ using System.Globalization;
 using Orleans.Bench;
 using Orleans.Bench.Calls;
 using Orleans.Bench.Comparison;
+using Orleans.Bench.Features;
 using Orleans.Bench.Messages;
 using Orleans.Bench.Networks;
 using Orleans.Bench.Placement;
@@ -46,6 +47,8 @@ switch (args)
         return await Crowds.MeasureAsync(count, ended.Token);
     case ["streams", var rounds] when IsCount(rounds, out var count):
         return await StreamRows.MeasureAsync(count, ended.Token);
+    case ["features", var rounds, .. var texts] when IsCount(rounds, out var count):
+        return await FeatureRows.MeasureAsync(count, texts, ended.Token);
     case ["network"]:
         return await NetworkRows.MeasureAsync(ended.Token);
     case ["overload"]:
@@ -78,6 +81,8 @@ switch (args)
             connections ROUNDS
                              grain service calls at each level of GrainConnections; needs root
             streams ROUNDS   events a second and the time of one event beside Orleans' memory streams, and the drain of a backlog
+            features ROUNDS [TEXT...]
+                             reminders, grain state and stored objects beside Redis, codecs beside JSON, and byte streams beside SslStream
             network          writes under latency, loss and a low bandwidth, beside etcd and grain calls; needs root and etcd
             clients RUNS     the start and the stop of a silo with 10 and 100 clients, and their idle traffic, beside Redis clustering
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service

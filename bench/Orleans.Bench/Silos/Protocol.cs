@@ -67,6 +67,9 @@ internal sealed record SiloSettings(
     /// <summary>The silo's stream provider.</summary>
     public Streams.StreamKind Streams { get; init; }
 
+    /// <summary>The peers of a silo whose features are measured, or null.</summary>
+    public Features.FeaturePeers? Peers { get; init; }
+
     /// <summary>How the silo guards Orleans' ports, or null for the default.</summary>
     public Clustering.Gossip.GrainConnections? GrainConnections { get; init; }
 }
@@ -142,6 +145,15 @@ internal static class Verb
 
     /// <summary>Returns the milliseconds that single events have taken.</summary>
     public const string EventDelays = "event-delays";
+
+    /// <summary>Repeats a call of a feature for one round.</summary>
+    public const string Repeat = "repeat";
+
+    /// <summary>Lets the silo receive byte streams.</summary>
+    public const string ServeByteStreams = "serve-byte-streams";
+
+    /// <summary>Returns the bytes that the process has allocated.</summary>
+    public const string Allocated = "allocated";
 
     /// <summary>Returns the bytes of the live objects.</summary>
     public const string Heap = "heap";

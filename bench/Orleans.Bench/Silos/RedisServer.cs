@@ -5,16 +5,16 @@ using StackExchange.Redis;
 
 namespace Orleans.Bench.Silos;
 
-/// <summary>A Redis process on loopback, which saves nothing.</summary>
+/// <summary>A Redis process on loopback, which saves nothing unless its settings say so.</summary>
 internal sealed class RedisServer(Process process, DirectoryInfo home, string address) : IDisposable
 {
     public string Address => address;
 
-    public static async Task<RedisServer> StartAsync()
+    public static async Task<RedisServer> StartAsync(params string[] settings)
     {
         var port = FreePorts.FindConsecutive(1).ToString(CultureInfo.InvariantCulture);
         var home = Directory.CreateTempSubdirectory("gossip-redis-");
-        string[] arguments = ["--bind", "127.0.0.1", "--port", port, "--save", "", "--dir", home.FullName];
+        string[] arguments = ["--bind", "127.0.0.1", "--port", port, "--save", "", "--dir", home.FullName, .. settings];
         var process = Process.Start(new ProcessStartInfo("redis-server", arguments) { RedirectStandardOutput = true })!;
         while (await process.StandardOutput.ReadLineAsync() is { } line)
         {

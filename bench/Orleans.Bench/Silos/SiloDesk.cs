@@ -3,6 +3,7 @@ using System.Text.Json;
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Bench.Calls;
+using Orleans.Bench.Features;
 using Orleans.Bench.Messages;
 using Orleans.Bench.Networks;
 using Orleans.Bench.Placement;
@@ -51,6 +52,10 @@ internal sealed class SiloDesk(IServiceProvider services, ILocalSiloDetails silo
         Verb.Write => await JsonSerializer.Deserialize<WriteLoad>(command.Word)!.RunAsync(services),
         Verb.HandledEvents => Streams.EventReader.Handled,
         Verb.EventDelays => Streams.EventReader.TakeDelays(),
+        Verb.Repeat => await services.GetRequiredService<FeatureDesk>().RepeatAsync(JsonSerializer.Deserialize<FeatureCall>(command.Word)!),
+        Verb.ServeByteStreams => await ByteStreamCalls.ServeAsync(
+            services.GetRequiredService<GossipNode>(), services.GetRequiredService<SiloSettings>().Peers!.TlsPort),
+        Verb.Allocated => GC.GetTotalAllocatedBytes(precise: true),
         Verb.Heap => GC.GetTotalMemory(forceFullCollection: true),
         Verb.Compiled => Compiler.Seconds,
         _ => throw new ArgumentException($"A silo cannot '{command.Verb}'.", nameof(command)),

@@ -105,6 +105,11 @@ internal static class SiloHost
             StreamKind.Memory => silo.AddMemoryStreams(StreamRows.Provider).AddGossipGrainStorage("PubSubStore"),
             _ => silo,
         };
+        if (settings.Peers is { } peers)
+        {
+            Features.FeatureDesk.AddTo(silo, peers);
+        }
+
         if (settings.HasFilter)
         {
             silo.AddIncomingGrainCallFilter(static call => RequestContext.Get("user") is "banned" ? throw new UnauthorizedAccessException() : call.Invoke());
