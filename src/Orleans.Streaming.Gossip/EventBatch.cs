@@ -29,17 +29,19 @@ internal sealed class EventBatch : IBatchContainer, IOnDeserialized
 
     public StreamSequenceToken SequenceToken => _token;
 
+    public int Depth => _stored.Depth;
+
     public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>() => _serializer.Deserialize<List<object?>>(_stored.Events)!
         .Select((each, index) => Tuple.Create<T, StreamSequenceToken>((T)each!, _token.CreateSequenceTokenForEvent(_token.EventIndex + index)));
 
     public bool ImportRequestContext()
     {
-        if (_stored.Context is null)
+        if (_stored.Context is not null)
         {
-            return false;
+            RequestContextExtensions.Import(_serializer.Deserialize<Dictionary<string, object>>(_stored.Context));
         }
 
-        RequestContextExtensions.Import(_serializer.Deserialize<Dictionary<string, object>>(_stored.Context));
+        Pipelines.EnterDelivery(Depth);
         return true;
     }
 

@@ -5,8 +5,8 @@ using Orleans.Serialization;
 
 namespace Orleans.Streaming.Gossip;
 
-/// <summary>Stores the batches of one provider. One write is under way at a time, and those that wait for it share the next. Thread-safe.</summary>
-internal sealed class EventWriter(string provider, int maxBacklog, StoreQueues queues, Serializer serializer)
+/// <summary>Stores batches of one provider and depth. One write is under way at a time, and those that wait for it share the next. Thread-safe.</summary>
+internal sealed class EventWriter(string provider, int maxBacklog, int depth, StoreQueues queues, Serializer serializer)
 {
     /// <summary>The size at which a write is complete. The store's other writes wait for it.</summary>
     private const int WriteBytes = 128 * 1024;
@@ -33,7 +33,7 @@ internal sealed class EventWriter(string provider, int maxBacklog, StoreQueues q
 
         lock (_gate)
         {
-            if (_waitingBytes + batch.Size > maxBacklog)
+            if (_waitingBytes + batch.Size > maxBacklog + Pipelines.HeadroomOf(depth))
             {
                 throw new CoordinationLimitException(
                     "The size in bytes of the events that wait to be stored",
@@ -80,7 +80,7 @@ internal sealed class EventWriter(string provider, int maxBacklog, StoreQueues q
             .. batches.GroupBy(static batch => Partitions.Of(batch.Stream))
                 .Select(partition => new QueuedValue(_keys[partition.Key], serializer.SerializeToArray(partition.ToArray()))),
         ];
-        await queues.AppendAsync(values, maxBacklog, CancellationToken.None).ConfigureAwait(false);
+        await queues.AppendAsync(new(values, maxBacklog) { Headroom = Pipelines.HeadroomOf(depth) }, CancellationToken.None).ConfigureAwait(false);
     }
 
     private Write? TakeNext()

@@ -10,8 +10,8 @@ public sealed class GossipStreamOptions
     public int Queues { get; set; } = Streaming.Gossip.Partitions.Count;
 
     /// <summary>
-    /// The size in bytes that the undelivered events of all providers together may reach: 16 MiB by default, and at most 64 MiB. Beyond that, this
-    /// provider's publishers get a <see cref="global::Gossip.CoordinationLimitException"/>.
+    /// The size in bytes that the undelivered events of all providers together may reach: 16 MiB by default, and at most 48 MiB. Beyond that, this
+    /// provider's publishers get a <see cref="global::Gossip.CoordinationLimitException"/>. Each stage of a pipeline of consumers has 2 MiB more.
     /// </summary>
     public int MaxBacklogSize { get; set; } = 16 * 1024 * 1024;
 }

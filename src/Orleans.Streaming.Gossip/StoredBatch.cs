@@ -14,9 +14,19 @@ internal sealed record StoredBatch(
     /// <summary>More than the encoding adds to a batch and its entry.</summary>
     private const int Overhead = 64;
 
+    /// <summary>The depth in a pipeline; see <see cref="Pipelines"/>.</summary>
+    [Id(4)]
+    public int Depth { get; init; }
+
     /// <summary>An upper bound of the encoded size.</summary>
     public int Size => Overhead + Stream.FullKey.Length + Events.Length + (Context?.Length ?? 0);
 
-    public static StoredBatch Create(Serializer serializer, StreamId stream, List<object?> events, Dictionary<string, object>? context) =>
-        new(stream, events.Count, serializer.SerializeToArray(events), context is { Count: > 0 } ? serializer.SerializeToArray(context) : null);
+    public static StoredBatch Create(Serializer serializer, StreamId stream, List<object?> events, Dictionary<string, object>? context)
+    {
+        var depth = Pipelines.TakeDepth(context);
+        return new(stream, events.Count, serializer.SerializeToArray(events), context is { Count: > 0 } ? serializer.SerializeToArray(context) : null)
+        {
+            Depth = depth,
+        };
+    }
 }

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -93,6 +94,9 @@ public static class GossipStoreSiloBuilderExtensions
     internal static void AddStore(IServiceCollection services)
     {
         services.TryAddSingleton<SiloStore>();
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, StoreStart>());
+
+        // The store comes first, because it explains a missing node, which the logger needs too.
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, StoreStart>(
+            static provider => new StoreStart(provider.GetRequiredService<SiloStore>(), provider.GetRequiredService<SafeLogger<StoreStart>>())));
     }
 }

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Coordination;
 
 namespace Orleans.Streaming.Gossip;
 
@@ -8,7 +9,8 @@ internal interface ISiloTroubles
     /// <summary>Stands for the present.</summary>
     long Mark { get; }
 
-    bool HaveOccurredSince(long mark);
+    /// <summary>Whether anything but its consumer may have failed the delivery of a batch, which began at a mark.</summary>
+    bool MayHaveFailed(EventBatch batch, long mark);
 }
 
 /// <summary>
@@ -18,5 +20,9 @@ internal sealed class SiloTroubles(IClusterMembershipService membership, GossipN
 {
     public long Mark => membership.CurrentSnapshot.Version.Value;
 
-    public bool HaveOccurredSince(long mark) => Mark != mark || node.Messages.Service.Silos.ListSilent().Any();
+    public bool MayHaveFailed(EventBatch batch, long mark) => Mark != mark || node.Messages.Service.Silos.ListSilent().Any() || IsNextStageFull(batch);
+
+    /// <summary>Only deeper events can take the backlog beyond the room of this one. The consumer may then have been refused when it published.</summary>
+    private bool IsNextStageFull(EventBatch batch) => node.Coordination.Monitor.Latest is { } usage
+        && usage.Sizes.Events > usage.BacklogLimit + Pipelines.HeadroomOf(batch.Depth) + UsageNotice.Step;
 }

@@ -41,8 +41,8 @@ internal static class StreamServices
                 static options => options.Queues is >= 1 and <= Partitions.Count,
                 $"Queues of the stream provider '{name}' must be between 1 and {Partitions.Count}.")
             .Validate(
-                static options => options.MaxBacklogSize is >= 1 and <= CoordinationLimits.MaxBacklogBytes,
-                $"MaxBacklogSize of the stream provider '{name}' must be between 1 byte and 64 MiB. Use a broker for a longer backlog.")
+                static options => options.MaxBacklogSize is >= 1 and <= Pipelines.MaxLimit,
+                $"MaxBacklogSize of the stream provider '{name}' must be between 1 byte and 48 MiB. Use a broker for a longer backlog.")
             .ValidateOnStart();
         var defaults = new ConfigureNamedOptions<StreamPullingAgentOptions>(name, static options => options.GetQueueMsgsTimerPeriod = ReadPause);
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<StreamPullingAgentOptions>>(defaults));

@@ -108,6 +108,13 @@ public sealed class StoreQueuesTests
 
             await old.RunAsync(old["a"].Store.ExportAsync(backup, cancellationToken: Token), Token);
             backup.Position = 0;
+            using var reader = new BackupReader(backup, copy: null, Token);
+            await reader.ReadAsync(static block =>
+            {
+                Assert.All(block, static entry => Assert.False(entry.NewerFields.IsEmpty)); // so 0.13 refuses the import
+                return default;
+            });
+            backup.Position = 0;
             await old.RunAsync(old["a"].Store.ImportAsync(backup, Token), Token);
             Assert.Equal(values.Length, (await old.RunAsync(old["a"].Store.ListAsync(Queue, Token), Token)).Count); // it had them all
         }
@@ -169,7 +176,7 @@ public sealed class StoreQueuesTests
     }
 
     private static Task AppendAsync(GossipTestCluster cluster, string node, string value) =>
-        cluster.RunAsync(cluster[node].Store.Queues.AppendAsync([new QueuedValue(Queue, Encoding.UTF8.GetBytes(value))], 16 * MiB, Token), Token);
+        cluster.RunAsync(cluster[node].Store.Queues.AppendAsync(new([new(Queue, Encoding.UTF8.GetBytes(value))], 16 * MiB), Token), Token);
 
     private static List<string> Follow(GossipNode node)
     {

@@ -42,6 +42,7 @@ public sealed class QueueBacklogTests
         var read = Assert.Single(Serializer.Deserialize<StoredBatch[]>(Convert.FromHexString(Frozen))!);
         var batch = new EventBatch(read, new EventSequenceTokenV2(5, 1), Serializer);
 
+        File.WriteAllText("/tmp/w/frozen1", Convert.ToHexString(Serializer.SerializeToArray(entry)));
         Assert.Equal(Frozen, Convert.ToHexString(Serializer.SerializeToArray(entry)));
         Assert.Equal("17034307", string.Concat("abcdefgh".Select(static key => Partitions.Of(StreamId.Create("orders", $"{key}")))));
         Assert.Equal(stream, batch.StreamId);
@@ -70,7 +71,7 @@ public sealed class QueueBacklogTests
 
         public long Mark { get; private set; }
 
-        public bool HaveOccurredSince(long mark) => mark != Mark;
+        public bool MayHaveFailed(EventBatch batch, long mark) => mark != Mark;
 
         public void Step()
         {

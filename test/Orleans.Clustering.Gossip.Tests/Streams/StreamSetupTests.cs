@@ -47,6 +47,47 @@ public sealed class StreamSetupTests
     }
 
     [Fact]
+    public async Task Pipeline_drains_a_full_backlog_and_drops_nothing_while_its_last_stage_is_stuck()
+    {
+        const int Events = 40;
+        await using var site = await StreamSite.StartAsync(
+            configure: static options => options.MaxBacklogSize = 4096,
+            agents: static options => options.MaxEventDeliveryTime = TimeSpan.FromMilliseconds(300));
+        var provider = site.Cluster.Service<IClusterClient>(site.Cluster.Test.Silos[0]).GetStreamProvider(Provider);
+        var refusals = 0;
+        var lastStage = new TaskCompletionSource();
+        site.OnEvent = async (consumer, number) =>
+        {
+            try
+            {
+                RequestContext.Set("ballast", new byte[100_000]);
+                await (consumer == "first" ? provider.GetStream<int>(ImplicitReader.Namespace, "last").OnNextAsync(number) : lastStage.Task);
+            }
+            catch (CoordinationLimitException) when (Interlocked.Increment(ref refusals) == 4)
+            {
+                lastStage.SetResult(); // Orleans has given up on this event by now
+                throw;
+            }
+        };
+
+        var publishing = Task.Run(PublishAsync, Token);
+        await Awaiting.UntilAsync(() => site.HandledBy("last").Distinct().Count() == Events);
+
+        await publishing;
+        Assert.Equal(StreamSite.Numbers(Events), site.HandledBy("last").Distinct());
+
+        async Task PublishAsync()
+        {
+            for (var number = 0; number < Events;)
+            {
+                var sending = site.Implicit("first").OnNextAsync(number);
+                await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                number += sending.IsCompletedSuccessfully ? 1 : 0;
+            }
+        }
+    }
+
+    [Fact]
     public async Task Idle_queues_write_nothing()
     {
         await using var site = await StreamSite.StartAsync();
@@ -147,10 +188,12 @@ public sealed class StreamSetupTests
             .AddGossip(static options => options.Table!.InitialNodes = 1).AddMemoryGrainStorage("PubSubStore").AddGossipStreams(Provider)));
         var queues = await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.AddSiloAsync(static silo => silo
             .AddGossip(static options => options.Table!.InitialNodes = 1).AcceptLoss().AddGossipStreams(Provider, static options => options.Queues = 9)));
+        var noNode = await Assert.ThrowsAsync<OrleansConfigurationException>(() => cluster.AddSiloAsync(static silo => silo.AddGossipStreams(Provider)));
         var noStore = await Assert.ThrowsAsync<GossipOptionsException>(
             () => cluster.AddSiloAsync(static silo => silo.AddGossip().AddMemoryGrainStorage("PubSubStore").AddGossipStreams(Provider)));
 
         Assert.Contains("the events of streams could be lost", volatileStore.Message, StringComparison.Ordinal);
+        Assert.Contains("need a gossip node", noNode.Message, StringComparison.Ordinal);
         Assert.Contains("Table.InitialNodes", noStore.Message, StringComparison.Ordinal);
         Assert.Contains("between 1 and 8", queues.Message, StringComparison.Ordinal);
     }
@@ -160,7 +203,7 @@ public sealed class StreamSetupTests
     {
         await using var site = await StreamSite.StartAsync();
         var queue = Streaming.Gossip.Partitions.KeyOf(Provider, Streaming.Gossip.Partitions.Of(site.Implicit("k").StreamId));
-        await site.Store.Queues.AppendAsync([new QueuedValue(queue, new byte[] { 0xff, 1 })], limit: 4096, Token);
+        await site.Store.Queues.AppendAsync(new([new QueuedValue(queue, new byte[] { 0xff, 1 })], Limit: 4096), Token);
 
         await site.Implicit("k").OnNextAsync(0);
 

@@ -44,6 +44,9 @@ internal interface IRegisterState
     /// <summary>The number of batches that a <see cref="History"/> keeps. The default covers a few seconds of a busy register.</summary>
     int HistoryCapacity => History.UsualCapacity;
 
+    /// <summary>The least <see cref="ReplicaIdentity.Version"/> of a directory with this state. It keeps away the releases that cannot read it.</summary>
+    int DirectoryVersion => ReplicaIdentity.SmallVersion;
+
     /// <summary>Whether the state may exceed a frame, so that it is sent and stored only in pieces. The members below are for such states.</summary>
     bool IsLarge => false;
 

@@ -140,6 +140,7 @@ internal sealed class DiskStorage : IAcceptorStorage
             }
 
             var state = checkpoint();
+            _directory.RaiseVersion(state.Value?.State.DirectoryVersion ?? ReplicaIdentity.SmallVersion);
             var isLogged = !_mustReplaceLog && _files.TryAppend(records, state, _durable);
             var isCheckpointDue = isLogged && _files.LogBytes >= _files.Limits.CheckpointAt;
             if (!isLogged || (isCheckpointDue && !_files.IsLarge))

@@ -26,7 +26,7 @@ internal static class IdentityFile
             throw StorageErrors.Damaged(path, Name, "cannot be read");
         }
 
-        if (identity.Version > ReplicaIdentity.LargeVersion)
+        if (identity.Version > ReplicaIdentity.QueuesVersion)
         {
             throw new TableStoreException(
                 TableStoreFailure.TooNew,

@@ -33,7 +33,7 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
 
             foreach (var stored in page.Entries.Where(OutlivesItsWriter))
             {
-                var entry = new BackupEntry(stored.Key, stored.Kind, stored.Value, GetTimeToLive(stored, page.Clock), stored.Unknown);
+                var entry = new BackupEntry(stored.Key, stored.Kind, stored.Value, GetTimeToLive(stored, page.Clock), QueueImport.NewerFieldsOf(stored));
                 var entrySize = entry.Size;
                 if (_block.Count == CoordinationLimits.MaxEdits || _blockBytes + entrySize > BackupFormat.BlockBytes)
                 {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
@@ -13,7 +14,16 @@ internal sealed class QueueImport(StoreQueues queues)
     /// <summary>The size of the entries that will be appended.</summary>
     public long Bytes { get; private set; }
 
-    public static bool Concerns(BackupEntry entry) => QueueRules.QueueOf(entry.Key) is not null && entry.Kind == PayloadKind.Bytes;
+    /// <summary>Adds the time of a queued entry to its newer fields. A release without queues then refuses the backup, where it would strand the events.</summary>
+    public static ReadOnlyMemory<byte> NewerFieldsOf(StoredEntry entry) =>
+        entry.IsQueued ? WireEncoding.Encode(new QueueFields(entry.QueuedAt) { Unknown = entry.Unknown }, QueueFields.Write) : entry.Unknown;
+
+    public static bool Concerns(BackupEntry entry) => QueueRules.QueueOf(entry.Key) is not null
+        && QueueFields.TryRead(entry.NewerFields.Span, out var fields) && fields is { QueuedAt: > 0, Unknown.IsEmpty: true };
+
+    /// <summary>Throws if the store cannot have queues yet.</summary>
+    public Task PrepareAsync(CancellationToken cancellationToken) =>
+        Bytes > 0 ? queues.AppendAsync(new([], CoordinationLimits.MaxBacklogBytes), cancellationToken) : Task.CompletedTask;
 
     public void Plan(BackupEntry entry, bool isPresent)
     {
@@ -33,7 +43,14 @@ internal sealed class QueueImport(StoreQueues queues)
         ImmutableArray<QueuedValue> values = [.. missing.Select(static entry => new QueuedValue(QueueRules.QueueOf(entry.Key)!, entry.Value))];
         if (!values.IsEmpty)
         {
-            await queues.AppendAsync(values, CoordinationLimits.MaxBacklogBytes, cancellationToken).ConfigureAwait(false);
+            await queues.AppendAsync(new(values, CoordinationLimits.MaxBacklogBytes), cancellationToken).ConfigureAwait(false);
         }
     }
+}
+
+/// <summary>The fields of a <see cref="StoredEntry"/> that a backup keeps among its newer ones.</summary>
+[WireMessage(KeepsUnknown = true)]
+internal sealed partial record QueueFields([Field(7, Max = CoordinationLimits.MaxNumber)] long QueuedAt)
+{
+    public ReadOnlyMemory<byte> Unknown { get; init; }
 }

@@ -11,7 +11,7 @@ internal sealed class QueueGate(INodeContext node, UsageMonitor monitor)
     private volatile bool _isOpen;
 
     public static CoordinationUnavailableException CreateError(string who) => new(
-        $"{who} runs a release before 0.14, which cannot keep the events of streams. Update all members that may vote, and then publish.",
+        $"{who} runs a release before 0.14, which cannot keep the events of streams. Update all members that may vote, and then try again.",
         mayHaveHappened: false);
 
     /// <summary>Finds a member that cannot hold a store with queues, although it offers to vote.</summary>

@@ -36,7 +36,7 @@ internal static class QueueRules
         }
 
         var size = store.Shares.Sizes.Events;
-        if (size > append.Limit)
+        if (size > append.Limit + append.Headroom)
         {
             var refusal = new CoordinationResult(CoordinationOutcome.Full, state.Version) { Share = new ShareResult(ShareKind.Events, size, append.Limit) };
             return (state with { BacklogLimit = append.Limit }, refusal);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Runtime;
 
@@ -8,15 +7,12 @@ namespace Gossip.Coordination;
 internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
 {
     /// <summary>Appends all values or none.</summary>
-    /// <param name="values">The values, at most <see cref="CoordinationLimits.MaxEdits"/>.</param>
-    /// <param name="limit">The size in bytes that all queues together may reach.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="CoordinationLimitException">The queues are full.</exception>
     /// <exception cref="CoordinationUnavailableException">No majority answers, or the voters are too old.</exception>
-    public async Task AppendAsync(ImmutableArray<QueuedValue> values, int limit, CancellationToken cancellationToken)
+    public async Task AppendAsync(AppendToQueues append, CancellationToken cancellationToken)
     {
         var coordination = await source(cancellationToken).ConfigureAwait(false);
-        var result = await coordination.AppendAsync(new AppendToQueues(values, limit), cancellationToken).ConfigureAwait(false);
+        var result = await coordination.AppendAsync(append, cancellationToken).ConfigureAwait(false);
         if (result.Outcome != CoordinationOutcome.Done)
         {
             throw result.Share is { } full ? StoreGrowth.CreateError(full) : QueueGate.CreateError("A voter");

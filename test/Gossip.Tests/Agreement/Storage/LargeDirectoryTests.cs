@@ -37,6 +37,22 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Directory_that_has_held_events_keeps_a_version_that_the_last_release_refuses()
+    {
+        await _voter.OpenAsync();
+        await _voter.InstallAsync(StoredVoter.Large(20) with { BacklogLimit = 4096 });
+        while (!_voter.IsCheckpointPending)
+        {
+            await _voter.WriteAsync(size: 500);
+        }
+
+        _voter.RunCheckpoint();
+        await AssertReopensAsync();
+
+        Assert.Equal((3, 4096), (_voter.Version, _voter.State.BacklogLimit));
+    }
+
+    [Fact]
     public async Task Whole_value_costs_only_its_difference_from_the_durable_state()
     {
         await StartAsync(entries: 20, size: 20_000);
@@ -280,7 +296,7 @@ public sealed class LargeDirectoryTests : IAsyncDisposable
     {
         await StartAsync(entries: 1);
         await _voter.CloseAsync();
-        File.WriteAllBytes(_voter.Of("identity"), LogFrame.Encode(0, (StorageDirectory.PeekIdentity(_voter.Path)! with { Version = 3 }).Encode()));
+        File.WriteAllBytes(_voter.Of("identity"), LogFrame.Encode(0, (StorageDirectory.PeekIdentity(_voter.Path)! with { Version = 4 }).Encode()));
         Assert.Equal(TableStoreFailure.TooNew, (await Assert.ThrowsAsync<TableStoreException>(() => _voter.OpenAsync())).Failure);
     }
 
