@@ -142,6 +142,13 @@ public sealed class GossipStream : IGossipStream
         }
     }
 
+    /// <summary>Called with the lock held, when the link has removed the stream.</summary>
+    internal void OnRemoved()
+    {
+        _state.ReturnGrowth();
+        _slot.Release();
+    }
+
     internal void OnWritten()
     {
         lock (_link.Gate)

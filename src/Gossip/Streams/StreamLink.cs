@@ -159,7 +159,7 @@ internal sealed class StreamLink(
         if (_streams.TryGetValue(stream.Key, out var present) && present == stream)
         {
             _streams.Remove(stream.Key);
-            stream.Slot.Release();
+            stream.OnRemoved();
         }
     }
 }

@@ -30,6 +30,7 @@ internal sealed class StreamService : INodeService
     private readonly StreamKeepAlive _keepAlive;
     private readonly PipeOptions _inputPipe = new(pauseWriterThreshold: 0, useSynchronizationContext: false); // bounded by the receive window
     private readonly PipeOptions _outputPipe;
+    private readonly WindowBudget _growth;
     private readonly ConcurrentDictionary<long, StreamLink> _links = new();
     private readonly CancellationTokenSource _stopped = new();
     private volatile bool _stopping;
@@ -39,6 +40,7 @@ internal sealed class StreamService : INodeService
         _handlers = handlers;
         _options = options.Checked();
         _host = host;
+        _growth = new WindowBudget(options.LargestWindow);
         _quota = new StreamQuota(options.MaxStreams, options.MaxStreamsPerPeer);
         _opener = new StreamOpener(host, _stopped.Token);
         _keepAlive = new StreamKeepAlive(host.TimeProvider, SendKeepAlives);
@@ -261,7 +263,8 @@ internal sealed class StreamService : INodeService
             return;
         }
 
-        var stream = new GossipStream(link, key, new StreamState(open.Window, _options.Window, isAnswerPending: true), parameters, slot);
+        var state = new StreamState(open.Window, _options.Window, isAnswerPending: true) { Growth = _growth };
+        var stream = new GossipStream(link, key, state, parameters, slot);
         Counters.Accepted.Add();
         link.Add(stream);
         _keepAlive.Start();
@@ -330,7 +333,7 @@ internal sealed class StreamService : INodeService
         var stream = new GossipStream(
             link,
             new StreamKey(number, IsLocallyOpened: true),
-            new StreamState(answer.Window, _options.Window, isAnswerPending: false),
+            new StreamState(answer.Window, _options.Window, isAnswerPending: false) { Growth = _growth },
             pending.Parameters,
             pending.Slot);
         link.Add(stream);

@@ -30,7 +30,7 @@ internal readonly record struct OutgoingStreamFrame(StreamFrameKind Kind, long O
 /// next frame from <see cref="Next"/>, sends it, and then calls <see cref="OnSent"/>.
 /// </summary>
 /// <param name="sendLimit">The initial credit: the number of bytes that this side may send before it is granted more.</param>
-/// <param name="window">The receive window: the number of bytes that this side accepts beyond those that its reader has consumed.</param>
+/// <param name="window">The first receive window: the number of bytes that this side accepts beyond those that its reader has consumed.</param>
 /// <param name="isAnswerPending">Whether the other side opened the stream and is waiting for this side to accept it.</param>
 internal sealed class StreamState(long sendLimit, int window, bool isAnswerPending)
 {
@@ -41,7 +41,10 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     private const int CreditThresholdDivisor = 2;
 
     private long _sendLimit = sendLimit;
+    private int _window = window;
     private long _receiveLimit = window;
+    private long _earlierLimit = window;
+    private int _grownBy;
     private long _sent;
     private long _received;
     private long _consumed;
@@ -56,6 +59,9 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     private StreamEnd? _endReason;
     private StreamEnd? _stopReason;
     private StreamEnd? _resetReason;
+
+    /// <summary>Lets the window grow while it holds up a reader that could go faster.</summary>
+    public WindowBudget Growth { get; init; } = WindowBudget.None;
 
     /// <summary>The number of received bytes.</summary>
     public long Received => _received;
@@ -75,13 +81,13 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
 
     private bool IsControlFrameDue => IsAnswerOrResetDue || _isStopPending || IsCreditDue;
 
-    private bool IsCreditDue => !_hasReceivedEnd && !_isReaderStopped && _consumed + window - _receiveLimit >= CreditThreshold;
+    private bool IsCreditDue => !_hasReceivedEnd && !_isReaderStopped && _consumed + _window - _receiveLimit >= CreditThreshold;
 
     /// <summary>
     /// The smallest credit that is worth a frame. If the reader waits for more bytes and the sender has used up its credit, any credit is sent, because both
     /// sides would otherwise wait forever.
     /// </summary>
-    private int CreditThreshold => _readerNeedsMore && _received == _receiveLimit ? 1 : Math.Max(1, window / CreditThresholdDivisor);
+    private int CreditThreshold => _readerNeedsMore && _received == _receiveLimit ? 1 : Math.Max(1, _window / CreditThresholdDivisor);
 
     /// <summary>Gets the next frame to send.</summary>
     /// <param name="available">The number of bytes waiting to be sent.</param>
@@ -110,7 +116,7 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
 
         if (IsCreditDue)
         {
-            return new OutgoingStreamFrame(StreamFrameKind.Credit, _consumed + window);
+            return new OutgoingStreamFrame(StreamFrameKind.Credit, _consumed + _window);
         }
 
         if (_hasSentEnd)
@@ -143,6 +149,7 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
                 _isStopPending = false;
                 break;
             case StreamFrameKind.Credit:
+                _earlierLimit = _receiveLimit;
                 _receiveLimit = frame.Offset;
                 break;
             case StreamFrameKind.Data:
@@ -214,6 +221,21 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     {
         _consumed = Math.Min(_consumed + count, _received);
         _readerNeedsMore = needsMore;
+
+        // The reader has had all that the sender was allowed, before the sender learned of further credit.
+        var hasWaitedForCredit = count > 0 && _consumed == _received && (_received == _earlierLimit || _received == _receiveLimit);
+        if (hasWaitedForCredit && !IsFinished && Growth.TryDouble(_window))
+        {
+            _grownBy += _window;
+            _window *= 2;
+        }
+    }
+
+    /// <summary>Gives back what the window has grown by. Called when the stream has ended.</summary>
+    public void ReturnGrowth()
+    {
+        Growth.Return(_grownBy);
+        _grownBy = 0;
     }
 
     /// <summary>Records that the reader has stopped.</summary>

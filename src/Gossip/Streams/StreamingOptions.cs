@@ -2,7 +2,7 @@ namespace Gossip;
 
 /// <summary>
 /// Limits the number of streams on a node and the memory they use. In total, streams buffer at most <see cref="MaxStreams"/> times the sum of
-/// <see cref="Window"/> and <see cref="SendBuffer"/>.
+/// <see cref="Window"/> and <see cref="SendBuffer"/>, and 32 MiB for windows that have grown.
 /// </summary>
 public sealed class StreamingOptions
 {
@@ -13,6 +13,9 @@ public sealed class StreamingOptions
     private const int DefaultMaxStreamsPerPeer = 256;
     private const int DefaultWindow = 256 << 10;
     private const int DefaultSendBuffer = 64 << 10;
+    private const int DefaultLargestWindow = 4 << 20;
+
+    private int? _window;
 
     /// <summary>
     /// Gets or sets the number of streams that can be open at the same time, incoming and outgoing together: at least 1. Opening a stream beyond this
@@ -25,15 +28,17 @@ public sealed class StreamingOptions
 
     /// <summary>
     /// Gets or sets the receive window, which is the maximum number of received but unread bytes per stream: 1024 bytes to 64 MiB. A stream transfers
-    /// at most one window per round trip. Default: 256 KiB, which allows about 500 MB/s with a round trip of 0.5 ms.
+    /// at most one window per round trip. Default: 256 KiB. Unless it is set, a stream's window grows up to 4 MiB while its reader waits for it.
     /// </summary>
-    public int Window { get; set; } = DefaultWindow;
+    public int Window { get => _window ?? DefaultWindow; set => _window = value; }
 
     /// <summary>
     /// Gets or sets the number of written but unsent bytes that a stream buffers: 1024 bytes to 64 MiB. When the buffer is full, a flush waits.
     /// Default: 64 KiB.
     /// </summary>
     public int SendBuffer { get; set; } = DefaultSendBuffer;
+
+    internal int LargestWindow => _window ?? DefaultLargestWindow;
 
     internal StreamingOptions Checked()
     {

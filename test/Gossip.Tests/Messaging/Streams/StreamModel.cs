@@ -9,9 +9,10 @@ internal sealed class StreamModel
     public const int Window = 40;
     private const int QueueLength = 3;
 
-    public StreamModel(int bytes)
+    public StreamModel(int bytes, int largestWindow = Window)
     {
-        Ends = [new ModelEnd("a", owesAnswer: false, bytes), new ModelEnd("b", owesAnswer: true, bytes)];
+        var growth = new WindowBudget(largestWindow);
+        Ends = [new ModelEnd("a", owesAnswer: false, bytes, growth), new ModelEnd("b", owesAnswer: true, bytes, growth)];
     }
 
     public ModelEnd[] Ends { get; }
@@ -43,12 +44,12 @@ internal sealed class StreamModel
     }
 
     /// <summary>One end, whose program writes the numbers 0, 1, 2 … as bytes.</summary>
-    internal sealed class ModelEnd(string name, bool owesAnswer, int bytes)
+    internal sealed class ModelEnd(string name, bool owesAnswer, int bytes, WindowBudget growth)
     {
         private int _written;
         private int _read;
 
-        public StreamState State { get; } = new(Window, Window, owesAnswer);
+        public StreamState State { get; } = new(Window, Window, owesAnswer) { Growth = growth };
 
         public Queue<(OutgoingStreamFrame Saying, byte[] Bytes)> Out { get; } = new();
 

@@ -34,6 +34,66 @@ public sealed class StreamStateTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    public void Growing_window_keeps_the_order_and_its_bound(int seed)
+    {
+        const int Largest = 4 * StreamModel.Window;
+        var random = new Random(seed);
+        var model = new StreamModel(5000, Largest);
+        for (var step = 0; step < Steps && !model.IsOver; step++)
+        {
+            model.Step(random);
+        }
+
+        Assert.True(model.IsOver, $"seed {seed}: it did not end");
+        Assert.All(model.Ends, end => Assert.Equal(5000, end.Read()));
+        Assert.All(model.Ends, end => Assert.InRange(end.MaxUnread, 0, Largest));
+    }
+
+    [Fact]
+    public void Window_doubles_while_the_reader_waits_for_it_up_to_the_largest()
+    {
+        var receiver = new StreamState(Window, Window, isAnswerPending: false) { Growth = new WindowBudget(4 * Window) };
+
+        List<int> windows = [Window];
+        for (var round = 0; round < 3; round++)
+        {
+            FillWindow(receiver, windows[^1]);
+            var credit = receiver.Next(0, completed: false);
+            receiver.OnSent(credit);
+            windows.Add((int)(credit.Offset - receiver.Received));
+        }
+
+        Assert.Equal([Window, 2 * Window, 4 * Window, 4 * Window], windows);
+    }
+
+    [Fact]
+    public void Window_of_a_reader_that_lags_does_not_grow()
+    {
+        var receiver = new StreamState(Window, Window, isAnswerPending: false) { Growth = new WindowBudget(4 * Window) };
+        Assert.Null(receiver.OnData(0, Window));
+
+        receiver.Consume(Window - 1);
+
+        Assert.Equal(new OutgoingStreamFrame(StreamFrameKind.Credit, (2 * Window) - 1), receiver.Next(0, completed: false));
+    }
+
+    [Fact]
+    public void Windows_of_a_node_share_32_MiB_of_growth_and_return_it()
+    {
+        const int First = 16 << 20;
+        var budget = new WindowBudget(2 * First);
+        StreamState[] streams = [.. Enumerable.Range(0, 3).Select(_ => new StreamState(First, First, isAnswerPending: false) { Growth = budget })];
+        Array.ForEach(streams, stream => FillWindow(stream, First));
+
+        Assert.Equal([2 * First, 2 * First, First], streams.Select(stream => stream.Next(0, completed: false).Offset - stream.Received));
+        Assert.False(budget.TryDouble(1));
+
+        streams[0].ReturnGrowth();
+        Assert.True(budget.TryDouble(First));
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
     public void Reader_that_stops_ends_only_its_own_direction(int seed)
     {
         var random = new Random(seed);
@@ -192,5 +252,11 @@ public sealed class StreamStateTests
         quota.Remove(c);
         await idle;
         Assert.Equal((0, 0), (quota.Count, quota.PeerCount));
+    }
+
+    private static void FillWindow(StreamState receiver, int bytes)
+    {
+        Assert.Null(receiver.OnData(receiver.Received, bytes));
+        receiver.Consume(bytes);
     }
 }
