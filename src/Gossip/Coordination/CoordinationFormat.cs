@@ -7,8 +7,6 @@ namespace Gossip.Coordination;
 /// <param name="leaseTime">The lease duration that this node uses; see <see cref="CoordinationState.LocalLeaseTime"/>.</param>
 internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 {
-    private const int SizeHintMargin = 256;
-
     public IRegisterState Empty { get; } = CoordinationState.Empty with { LocalLeaseTime = leaseTime };
 
     public static byte[] Encode(CoordinationState state)
@@ -19,7 +17,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
         }
 
         var log = state.Store.Log.ForEncoding(CoordinationLimits.MaxBytes - state.Bytes, state.Store);
-        return EncodeWhole(state with { Store = state.Store with { Log = log } });
+        return WireEncoding.Encode(state with { Store = state.Store with { Log = log } }, SavedCoordination.Write);
     }
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
@@ -34,7 +32,4 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
         state = SavedCoordination.TryRead(bytes, out var saved) ? saved.Restore(StoreEntries.Empty) : null;
         return state is not null;
     }
-
-    private static byte[] EncodeWhole(CoordinationState state) =>
-        WireEncoding.Encode(state, SavedCoordination.Write, state.Bytes + state.Store.Log.Bytes + SizeHintMargin);
 }

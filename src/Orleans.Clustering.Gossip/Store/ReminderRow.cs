@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Numerics;
 using System.Text;
 using Gossip;
 using Gossip.Primitives;
@@ -9,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Converts between reminders and entries of the key-value store. The key is <c>orleans/reminders/HASH/NAME/GRAIN</c>. Orleans assigns ranges of grain hashes
-/// to silos. The hash therefore comes first, so that a silo can list its range by key prefix. The value holds the start time and the period as text.
+/// to silos. The hash therefore comes first, so that a range of hashes is a range of keys. The value holds the start time and the period as text.
 /// </summary>
 internal static class ReminderRow
 {
@@ -17,11 +16,6 @@ internal static class ReminderRow
     public const string KeyPrefix = $"{SiloStore.KeyPrefix}reminders/";
 
     private const int HashDigits = 8;
-    private const int DigitBits = 4;
-    private const long Ring = 1L << (HashDigits * DigitBits);
-
-    /// <summary>The least number of blocks in a range. More blocks mean more requests, and fewer rows of other silos.</summary>
-    private const int BlocksPerRange = 8;
 
     public static string KeyOf(GrainId grain, string name) => $"{PrefixOf(grain)}{Uri.EscapeDataString(name)}/{grain}";
 
@@ -42,32 +36,9 @@ internal static class ReminderRow
     /// <summary>Gets the key prefix of a grain's reminders. The few other grains with the same hash share it.</summary>
     public static string PrefixOf(GrainId grain) => $"{KeyPrefix}{FormatHash(grain.GetUniformHashCode())}/";
 
-    /// <summary>
-    /// Gets key prefixes that cover the hashes in (begin, end], and do not overlap. They cover at most a quarter more than the range, and are fewer than 50.
-    /// </summary>
-    public static IEnumerable<string> PrefixesOf(uint begin, uint end)
-    {
-        // Positions count on past the end of the ring. Both ends are rounded outwards to a block of hashes that share a prefix.
-        var length = begin == end ? Ring : unchecked(end - begin);
-        var block = 1L << (BitOperations.Log2((ulong)length / BlocksPerRange) / DigitBits * DigitBits);
-        var next = (begin + 1L) / block * block;
-        var stop = (begin + length + block) / block * block;
-        if (stop - next >= Ring)
-        {
-            next = 0;
-            stop = Ring;
-        }
-
-        while (next < stop)
-        {
-            var freeDigits = Math.Min(BitOperations.TrailingZeroCount(next), BitOperations.Log2((ulong)(stop - next))) / DigitBits;
-            yield return KeyPrefix + FormatHash(unchecked((uint)next))[..^freeDigits];
-            next += 1L << (freeDigits * DigitBits);
-        }
-    }
-
-    /// <summary>Whether the hash is in (begin, end]. The range wraps around when begin is not less than end.</summary>
-    public static bool IsBetween(uint hash, uint begin, uint end) => begin < end ? hash > begin && hash <= end : hash > begin || hash <= end;
+    /// <summary>Gets the ranges of keys for the hashes in (begin, end]. Those wrap around when begin is not less than end. An empty text is no end.</summary>
+    public static (string From, string Until)[] KeysOf(uint begin, uint end) =>
+        begin < end ? [(KeyAfter(begin), KeyAfter(end))] : [(KeyAfter(begin), ""), (KeyPrefix, KeyAfter(end))];
 
     public static string ValueOf(ReminderEntry entry) =>
         string.Create(CultureInfo.InvariantCulture, $"{DateTime.SpecifyKind(entry.StartAt, DateTimeKind.Utc):O} {entry.Period:c}");
@@ -76,17 +47,21 @@ internal static class ReminderRow
     public static bool TryRead(StoreEntry entry, [NotNullWhen(true)] out ReminderEntry? reminder)
     {
         reminder = null;
-        if (entry.Value.Kind == PayloadKind.Text
-            && entry.Key[KeyPrefix.Length..].Split('/', 3) is [{ Length: HashDigits }, var name, var grain]
-            && GrainId.TryParse(grain, CultureInfo.InvariantCulture, out var id)
-            && entry.ReadText().Split(' ') is [var start, var period]
-            && DateTime.TryParseExact(start, "O", CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var startAt)
-            && TimeSpan.TryParseExact(period, "c", CultureInfo.InvariantCulture, out var parsedPeriod))
+        var key = entry.Key.AsSpan(KeyPrefix.Length);
+        var value = entry.Value.Kind == PayloadKind.Text ? entry.ReadText().AsSpan() : [];
+        Span<Range> keyParts = stackalloc Range[3];
+        Span<Range> valueParts = stackalloc Range[2];
+        if (key.Split(keyParts, '/') == keyParts.Length
+            && key[keyParts[0]].Length == HashDigits
+            && GrainId.TryParse(key[keyParts[2]], CultureInfo.InvariantCulture, out var id)
+            && value.Split(valueParts, ' ') == valueParts.Length
+            && DateTime.TryParseExact(value[valueParts[0]], "O", CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var startAt)
+            && TimeSpan.TryParseExact(value[valueParts[1]], "c", CultureInfo.InvariantCulture, out var parsedPeriod))
         {
             reminder = new ReminderEntry
             {
                 GrainId = id,
-                ReminderName = Uri.UnescapeDataString(name),
+                ReminderName = Uri.UnescapeDataString(key[keyParts[1]]),
                 StartAt = startAt,
                 Period = parsedPeriod,
                 ETag = SiloStore.EtagOf(entry.Version),
@@ -95,6 +70,9 @@ internal static class ReminderRow
 
         return reminder is not null;
     }
+
+    /// <summary>In a key, a slash follows the hash, and sorts before the digits.</summary>
+    private static string KeyAfter(uint hash) => $"{KeyPrefix}{FormatHash(hash)}0";
 
     private static string FormatHash(uint hash) => hash.ToString("X8", CultureInfo.InvariantCulture);
 }

@@ -74,7 +74,7 @@ public sealed class CapacityTests
         foreach (var (begin, end) in new[] { (0x7E123456u, 0x81234567u), (0xFE123456u, 0x01234567u) })
         {
             Assert.Equal(
-                hashes.Where(hash => ReminderRow.IsBetween(hash, begin, end)).Order(),
+                hashes.Where(hash => ReminderRowTests.IsBetween(hash, begin, end)).Order(),
                 (await table.ReadRows(begin, end, Token)).Reminders.Select(static reminder => reminder.GrainId.GetUniformHashCode()).Order());
         }
 

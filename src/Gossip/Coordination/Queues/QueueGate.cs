@@ -1,4 +1,3 @@
-using Gossip.Engine;
 using Gossip.Registers;
 using Gossip.Runtime;
 using Gossip.Tables;
@@ -15,9 +14,8 @@ internal sealed class QueueGate(INodeContext node, UsageMonitor monitor)
         mayHaveHappened: false);
 
     /// <summary>Finds a member that cannot hold a store with queues, although it offers to vote.</summary>
-    public static ClusterMember? FindOldVoter(ClusterView view) => view.Present.FirstOrDefault(static member =>
-        !member.Features.Contains(FeatureNames.Release014, StringComparer.Ordinal)
-        && PeerDirectory.ReadNotice(member, NodeTable.Role.Keys.Notice) is { IsObserver: false });
+    public static ClusterMember? FindOldVoter(ClusterView view) => view.Present.FirstOrDefault(
+        static member => member.RunsLastRelease && PeerDirectory.ReadNotice(member, NodeTable.Role.Keys.Notice) is { IsObserver: false });
 
     /// <exception cref="CoordinationUnavailableException">There is such a member.</exception>
     public async ValueTask PassAsync(CoordinationHost host, CancellationToken cancellationToken)
@@ -31,7 +29,7 @@ internal sealed class QueueGate(INodeContext node, UsageMonitor monitor)
         await host.Reads.ReadAsync(new ReadQuestion(ReadKind.Version), cancellationToken).ConfigureAwait(false);
         var view = node.View;
         var voters = host.Agreement.Voters?.Acceptors.Select(voter => view.Find(voter.Node)).OfType<ClusterMember>() ?? [];
-        var old = voters.FirstOrDefault(static voter => !voter.Features.Contains(FeatureNames.Release014, StringComparer.Ordinal)) ?? FindOldVoter(view);
+        var old = voters.FirstOrDefault(static voter => voter.RunsLastRelease) ?? FindOldVoter(view);
         if (old is not null && monitor.Latest is not { BacklogLimit: > 0 })
         {
             throw CreateError($"The member {old.Name}");

@@ -11,8 +11,6 @@ namespace Gossip.Coordination;
 internal sealed partial record ReadAnswer(
     [Field(1)] long Version, [Field(2, Max = CoordinationLimits.MaxNumber)] TimeSpan Clock, [Field(3, IsOptional = true)] Guid Register)
 {
-    private const int SizeHintMargin = 128;
-
     /// <summary>The entries, in ordinal order of their keys.</summary>
     [Field(4)]
     public ImmutableArray<StoredEntry> Entries { get; init; } = [];
@@ -62,8 +60,7 @@ internal sealed partial record ReadAnswer(
         ReplacesChanges = pages.Exists(static page => page.ReplacesChanges),
     };
 
-    public byte[] Encode() => WireEncoding.Encode(
-        this, Write, SizeHintMargin + Entries.Sum(StoreEntries.SizeOf) + Changes.Sum(static change => SizeHintMargin + (change.Entry?.Value.Length ?? 0)));
+    public byte[] Encode() => WireEncoding.Encode(this, Write);
 }
 
 /// <summary>The encoding of a <see cref="LockHolder"/>.</summary>
