@@ -32,13 +32,7 @@ internal sealed partial record ClientMessage(
 {
     public const int RequestType = 37;
 
-    /// <summary>The most bytes that one of <see cref="Clients"/> takes.</summary>
-    private const int ClientSize = 32;
-
-    /// <summary>The most bytes that the numbers take, with the tag and length of the payload.</summary>
-    private const int FixedSize = 64;
-
-    public byte[] Encode() => WireEncoding.Encode(this, Write, Payload.Length + (Clients.Length * ClientSize) + FixedSize);
+    public byte[] Encode() => WireEncoding.Encode(this, Write);
 
     /// <summary>Refuses reserved type numbers, so that no node can make a member send the library's own messages.</summary>
     private bool IsWellFormed()

@@ -35,7 +35,7 @@ public class TopicRouteTests
         Assert.Equal([1, 3, 5, 2], Candidates(3));
         Assert.Equal([1, 2, 3, 5], Candidates(-1).Order());
 
-        int[] Candidates(int turn) => [.. Enumerable.Range(0, group.Count).Select(attempt => (int)group.Candidate(turn, attempt).Id.LowBits)];
+        int[] Candidates(int turn) => [.. Enumerable.Range(0, group.Count).Select(attempt => (int)group.Candidate(turn, attempt).Instance.Id.LowBits)];
     }
 
     [Theory]
