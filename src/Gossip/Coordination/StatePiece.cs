@@ -54,13 +54,12 @@ internal readonly partial record struct StatePiece(
             yield return Drain();
         }
 
-        var rest = WireEncoding.Encode(state, SavedCoordination.WriteRest, state.Locks.Bytes + state.Store.Log.Bytes + CoordinationLimits.Overhead);
-        var last = new StatePiece([], [], rest, state.Store.Bytes, state.BacklogLimit);
-        yield return WireEncoding.Encode(last, Write, rest.Length + CoordinationLimits.Overhead);
+        var rest = WireEncoding.Encode(state, SavedCoordination.WriteRest);
+        yield return WireEncoding.Encode(new StatePiece([], [], rest, state.Store.Bytes, state.BacklogLimit), Write);
 
         byte[] Drain()
         {
-            var piece = WireEncoding.Encode(new StatePiece(written.DrainToImmutable(), removed.DrainToImmutable()), Write, bytes);
+            var piece = WireEncoding.Encode(new StatePiece(written.DrainToImmutable(), removed.DrainToImmutable()), Write);
             bytes = 0;
             return piece;
         }

@@ -18,10 +18,14 @@ internal ref struct WireWriter(Span<byte> buffer)
 
     private readonly Span<byte> _buffer = buffer;
     private int _reservedTail;
+    private int _missing;
 
     public int Position { get; private set; }
 
     public bool Overflowed { get; private set; }
+
+    /// <summary>The size of all that was written, including what did not fit.</summary>
+    public readonly int Needed => Position + _missing;
 
     public readonly int Remaining => _buffer.Length - _reservedTail - Position;
 
@@ -35,6 +39,7 @@ internal ref struct WireWriter(Span<byte> buffer)
     {
         Position = position;
         Overflowed = false;
+        _missing = 0;
     }
 
     /// <summary>Reserves <paramref name="size"/> bytes at the end of the buffer. A negative size releases reserved bytes.</summary>
@@ -109,7 +114,7 @@ internal ref struct WireWriter(Span<byte> buffer)
             span[0] = 0;
         }
 
-        return Position;
+        return Needed;
     }
 
     /// <summary>
@@ -118,13 +123,14 @@ internal ref struct WireWriter(Span<byte> buffer)
     /// </summary>
     public void End(int mark)
     {
+        var length = Needed - mark;
+        var extra = SizeOfVarint((ulong)length) - 1;
         if (Overflowed)
         {
+            _missing += extra;
             return;
         }
 
-        var length = Position - mark;
-        var extra = SizeOfVarint((ulong)length) - 1;
         if (extra > 0)
         {
             if (!Reserve(extra, out _))
@@ -183,6 +189,7 @@ internal ref struct WireWriter(Span<byte> buffer)
         if (Overflowed || size > Remaining)
         {
             Overflowed = true;
+            _missing += size;
             span = default;
             return false;
         }

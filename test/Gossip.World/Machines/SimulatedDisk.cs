@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.World;
 
@@ -50,7 +51,7 @@ internal sealed class SimulatedDisk(SeededRandom random)
                 (end, next) = (end + LogFrame.HeaderSize + payload.Length, sequence + 1);
             }
 
-            var frame = LogFrame.Encode(next, RecordFormat.EncodeWrite([new PromiseRecord(default)]));
+            var frame = LogFrame.Encode(next, WireEncoding.Encode<AcceptorRecord[]>([new PromiseRecord(default)], RecordFormat.WriteRecords));
             File.WriteAllBytes(log, [.. bytes[..end], .. frame[..random.Next(frame.Length)]]);
         }
 

@@ -5,13 +5,9 @@ namespace Gossip.Agreement;
 /// <summary>Encodes and decodes the requests to proposers and their answers. Malformed messages are refused as a whole.</summary>
 internal sealed class ProposalFormat(ValueFormat values)
 {
-    private const int Overhead = 256;
+    public static byte[] Encode(Proposal proposal) => WireEncoding.Encode(proposal, Proposal.Write);
 
-    public static byte[] Encode(Proposal proposal) =>
-        WireEncoding.Encode(proposal, Proposal.Write, Overhead + proposal.Size);
-
-    public static byte[] Encode(ProposalAnswer answer) =>
-        WireEncoding.Encode(answer, ProposalAnswer.Write, Overhead + answer.Result.Length + (answer.Delta?.SizeHint ?? answer.Findings?.SizeHint ?? 0));
+    public static byte[] Encode(ProposalAnswer answer) => WireEncoding.Encode(answer, ProposalAnswer.Write);
 
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Proposal proposal) => Proposal.TryRead(bytes, out proposal);
 

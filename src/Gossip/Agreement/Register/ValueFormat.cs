@@ -8,8 +8,6 @@ namespace Gossip.Agreement;
 /// </summary>
 internal sealed class ValueFormat(IRegisterFormat states)
 {
-    private const int Overhead = 4096;
-
     public IRegisterFormat States => states;
 
     /// <summary>The format of states in messages, where a large state is only a <see cref="StatePlaceholder"/>.</summary>
@@ -18,7 +16,6 @@ internal sealed class ValueFormat(IRegisterFormat states)
     public static byte[] Encode(RegisterValue value)
     {
         var state = value.State.Save();
-        return WireEncoding.Encode(
-            (value, state), static (ref writer, item) => RegisterValue.Write(ref writer, item.value, item.state), state.Length + Overhead);
+        return WireEncoding.Encode((value, state), static (ref writer, item) => RegisterValue.Write(ref writer, item.value, item.state));
     }
 }

@@ -11,7 +11,6 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
     public const int UsualFrameBytes = 2 * 1024 * 1024;
 
     private const int Overhead = 256;
-    private const int FieldOverhead = 16;
 
     /// <summary>
     /// The size at which a frame of a <see cref="LargeRecord"/> is complete. Each frame is flushed alone, because a flush of another file on the same disk,
@@ -22,7 +21,7 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
     /// <summary>The state of a new register.</summary>
     public IRegisterState Empty => values.States.Empty;
 
-    public static byte[] Encode(AcceptorRecord record) => WireEncoding.Encode(record, AcceptorRecord.Write, SizeHint(record));
+    public static byte[] Encode(AcceptorRecord record) => WireEncoding.Encode(record, AcceptorRecord.Write);
 
     /// <summary>Estimates the encoded size of a record that has no large value.</summary>
     public static int SizeHint(AcceptorRecord record) => Overhead + record switch
@@ -36,19 +35,14 @@ internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFo
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out AcceptorRecord record) => AcceptorRecord.TryRead(bytes, values.States, out record);
 
-    /// <summary>Encodes the records of one write.</summary>
-    public static byte[] EncodeWrite(IReadOnlyList<AcceptorRecord> records)
+    /// <summary>Writes the records of one frame.</summary>
+    public static void WriteRecords(ref WireWriter writer, IReadOnlyList<AcceptorRecord> records)
     {
-        var encoded = records.Select(Encode).ToList();
-        return WireEncoding.Encode(
-            encoded,
-            static (ref WireWriter writer, List<byte[]> items) =>
-            {
-                foreach (var item in items)
-                {
-                    writer.Bytes(RecordField, item);
-                }
-            },
-            encoded.Sum(item => item.Length + FieldOverhead));
+        for (var i = 0; i < records.Count; i++)
+        {
+            var mark = writer.Begin(RecordField);
+            AcceptorRecord.Write(ref writer, records[i]);
+            writer.End(mark);
+        }
     }
 }

@@ -1,4 +1,6 @@
 using System.Runtime.ExceptionServices;
+using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
@@ -54,7 +56,10 @@ internal sealed class ReplicaFiles : IDisposable
         }
         else if (records.Count > 0)
         {
-            _log.Append(RecordFormat.EncodeWrite(records), preallocates: true);
+            var size = WireEncoding.SizeOf(records, RecordFormat.WriteRecords);
+            using var frame = new RentedBuffer(size);
+            WireEncoding.Write(frame.Bytes.AsSpan(0, size), records, RecordFormat.WriteRecords);
+            _log.Append(frame.Bytes.AsMemory(0, size), preallocates: true);
         }
 
         return true;

@@ -73,7 +73,7 @@ internal sealed class BackupWriter(Stream destination, CancellationToken cancell
     }
 
     private ValueTask WriteFrameAsync<T>(T message, WireBody<T> write) =>
-        WriteBytesAsync(LogFrame.Encode(_frames++, WireEncoding.Encode(message, write, _blockBytes)));
+        WriteBytesAsync(LogFrame.Encode(_frames++, WireEncoding.Encode(message, write)));
 
     private ValueTask WriteBytesAsync(byte[] bytes)
     {

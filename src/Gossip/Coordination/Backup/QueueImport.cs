@@ -14,7 +14,7 @@ internal sealed class QueueImport(StoreQueues queues)
     /// <summary>The size of the entries that will be appended.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Adds the time of a queued entry to its newer fields. A release without queues then refuses the backup, where it would strand the events.</summary>
+    /// <summary>Adds the time of a queued entry to its newer fields. A release without queues then refuses the backup, and strands no event.</summary>
     public static ReadOnlyMemory<byte> NewerFieldsOf(StoredEntry entry) =>
         entry.IsQueued ? WireEncoding.Encode(new QueueFields(entry.QueuedAt) { Unknown = entry.Unknown }, QueueFields.Write) : entry.Unknown;
 

@@ -7,13 +7,11 @@ namespace Gossip.Tables;
 /// <summary>Encodes and decodes tables, their changes and the results of changes.</summary>
 internal sealed class TableFormat : IRegisterFormat
 {
-    private const int Overhead = 64;
-
     public static TableFormat Instance { get; } = new();
 
     public IRegisterState Empty => TableState.Empty;
 
-    public static byte[] Encode(TableState table) => WireEncoding.Encode(table, TableState.Write, table.SizeInBytes + (table.Rows.Count * Overhead) + Overhead);
+    public static byte[] Encode(TableState table) => WireEncoding.Encode(table, TableState.Write);
 
     public static byte[] Encode(in TableResult result) => WireEncoding.Encode(result, TableResult.Write);
 

@@ -1,5 +1,6 @@
 using Gossip.Agreement;
 using Gossip.Primitives;
+using Gossip.Wire;
 
 namespace Gossip.Simulation.Registers;
 
@@ -24,8 +25,8 @@ internal static class TornWrite
     /// <summary>Decides the fate of a write. Its records survive only if that is <see cref="WriteFate.Whole"/>.</summary>
     public static WriteFate Interrupt(IReadOnlyList<AcceptorRecord> records, RecordFormat format, SeededRandom random)
     {
-        var flushed = LogFrame.Encode(Sequence, RecordFormat.EncodeWrite([new PromiseRecord(default)]));
-        var frame = LogFrame.Encode(Sequence + 1, RecordFormat.EncodeWrite(records));
+        var flushed = LogFrame.Encode(Sequence, WireEncoding.Encode<AcceptorRecord[]>([new PromiseRecord(default)], RecordFormat.WriteRecords));
+        var frame = LogFrame.Encode(Sequence + 1, WireEncoding.Encode(records, RecordFormat.WriteRecords));
         var left = Damage(frame, (WriteFate)random.Next(3), random);
         var fate = left.AsSpan().StartsWith(frame) ? WriteFate.Whole : left.AsSpan().ContainsAnyExcept((byte)0) ? WriteFate.Torn : WriteFate.Lost;
 

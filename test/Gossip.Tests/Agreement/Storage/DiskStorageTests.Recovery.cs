@@ -1,4 +1,5 @@
 using Gossip.Agreement;
+using Gossip.Wire;
 using Xunit;
 
 namespace Gossip.Tests.Agreement.Storage;
@@ -6,7 +7,8 @@ namespace Gossip.Tests.Agreement.Storage;
 /// <content>What a crash leaves behind is repaired, and any other damage is refused.</content>
 public sealed partial class DiskStorageTests
 {
-    private static int PromiseFrameBytes => LogFrame.HeaderSize + RecordFormat.EncodeWrite([new PromiseRecord(Ballot(3))]).Length;
+    private static int PromiseFrameBytes =>
+        LogFrame.HeaderSize + WireEncoding.Encode<AcceptorRecord[]>([new PromiseRecord(Ballot(3))], RecordFormat.WriteRecords).Length;
 
     [Theory]
     [InlineData(0)]
