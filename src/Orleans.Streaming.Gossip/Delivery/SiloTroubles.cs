@@ -23,6 +23,7 @@ internal sealed class SiloTroubles(IClusterMembershipService membership, GossipN
     public bool MayHaveFailed(EventBatch batch, long mark) => Mark != mark || node.Messages.Service.Silos.ListSilent().Any() || IsNextStageFull(batch);
 
     /// <summary>Only deeper events can take the backlog beyond the room of this one. The consumer may then have been refused when it published.</summary>
-    private bool IsNextStageFull(EventBatch batch) => node.Coordination.Monitor.Latest is { } usage
-        && usage.Sizes.Events > usage.BacklogLimit + Pipelines.HeadroomOf(batch.Depth) + UsageNotice.Step;
+    private bool IsNextStageFull(EventBatch batch) =>
+        node.Coordination.Monitor.CurrentUsage?.Shares.FirstOrDefault(static share => share.Name == ShareKind.Events.Name()) is { } backlog
+        && backlog.Size > backlog.Limit + Pipelines.HeadroomOf(batch.Depth) + UsageNotice.Step;
 }

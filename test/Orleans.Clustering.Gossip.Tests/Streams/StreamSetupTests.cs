@@ -49,41 +49,26 @@ public sealed class StreamSetupTests
     [Fact]
     public async Task Pipeline_drains_a_full_backlog_and_drops_nothing_while_its_last_stage_is_stuck()
     {
-        const int Events = 40;
         await using var site = await StreamSite.StartAsync(
-            configure: static options => options.MaxBacklogSize = 4096,
+            configure: static options => options.MaxBacklogSize = 16 * 1024,
             agents: static options => options.MaxEventDeliveryTime = TimeSpan.FromMilliseconds(300));
         var provider = site.Cluster.Service<IClusterClient>(site.Cluster.Test.Silos[0]).GetStreamProvider(Provider);
-        var refusals = 0;
-        var lastStage = new TaskCompletionSource();
-        site.OnEvent = async (consumer, number) =>
+        TaskCompletionSource firstStage = new(), lastStage = new();
+        site.OnEvent = (consumer, number) => consumer == "first" ? ForwardAsync(number) : lastStage.Task;
+        await Task.WhenAll(StreamSite.Numbers(40).Select(number => site.Implicit("first").OnNextAsync(number)));
+
+        firstStage.SetResult();
+        await Awaiting.UntilAsync(() => site.Failures.Count >= 3); // Orleans has given up on one event that often
+        lastStage.SetResult();
+
+        await site.UntilDrainedAsync();
+        Assert.Equal(StreamSite.Numbers(40), site.HandledBy("last"));
+
+        async Task ForwardAsync(int number)
         {
-            try
-            {
-                RequestContext.Set("ballast", new byte[100_000]);
-                await (consumer == "first" ? provider.GetStream<int>(ImplicitReader.Namespace, "last").OnNextAsync(number) : lastStage.Task);
-            }
-            catch (CoordinationLimitException) when (Interlocked.Increment(ref refusals) == 4)
-            {
-                lastStage.SetResult(); // Orleans has given up on this event by now
-                throw;
-            }
-        };
-
-        var publishing = Task.Run(PublishAsync, Token);
-        await Awaiting.UntilAsync(() => site.HandledBy("last").Distinct().Count() == Events);
-
-        await publishing;
-        Assert.Equal(StreamSite.Numbers(Events), site.HandledBy("last").Distinct());
-
-        async Task PublishAsync()
-        {
-            for (var number = 0; number < Events;)
-            {
-                var sending = site.Implicit("first").OnNextAsync(number);
-                await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                number += sending.IsCompletedSuccessfully ? 1 : 0;
-            }
+            await firstStage.Task;
+            RequestContext.Set("ballast", new byte[100_000]);
+            await provider.GetStream<int>(ImplicitReader.Namespace, "last").OnNextAsync(number);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Gossip.Primitives;
 using Gossip.Runtime;
 
 namespace Gossip.Coordination;
@@ -6,6 +7,9 @@ namespace Gossip.Coordination;
 /// <summary>One node's access to the queues of <see cref="QueueRules"/>. Thread-safe.</summary>
 internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
 {
+    /// <summary>Each read asks a majority. So when appends come faster than reads, the next read waits for more of them.</summary>
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(25);
+
     /// <summary>Appends all values or none.</summary>
     /// <exception cref="CoordinationLimitException">The queues are full.</exception>
     /// <exception cref="CoordinationUnavailableException">No majority answers, or the voters are too old.</exception>
@@ -41,6 +45,11 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
                 foreach (var entry in answer.Entries.Where(static entry => entry.IsQueued))
                 {
                     yield return entry;
+                }
+
+                if (answer.Entries.Length > 1)
+                {
+                    await Scheduler.For(node.TimeProvider).DelayAsync(BusyPause, cancellationToken).ConfigureAwait(false);
                 }
             }
         }
