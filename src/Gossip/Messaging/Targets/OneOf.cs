@@ -10,6 +10,8 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class OneOf : Target
 {
+    private const int Unavailable = int.MaxValue;
+
     private readonly Target _among;
     private readonly Choice _choice;
 
@@ -58,13 +60,27 @@ internal sealed class OneOf : Target
 
     private ImmutableArray<Recipient> FindPreferred(ImmutableArray<Recipient> all)
     {
-        var best = all.Min(RankOf);
-        return best is null ? [] : all.RemoveAll(recipient => RankOf(recipient) != best); // usually the same array
+        var best = Unavailable;
+        var worst = 0;
+        foreach (ref readonly var recipient in all.AsSpan())
+        {
+            var rank = RankOf(recipient);
+            best = Math.Min(best, rank);
+            worst = Math.Max(worst, rank);
+        }
+
+        if (best == Unavailable)
+        {
+            return [];
+        }
+
+        return best == worst ? all : all.RemoveAll(recipient => RankOf(recipient) != best);
     }
 
-    private (Preference, bool LacksNumber)? RankOf(Recipient recipient) => recipient.Preference is { } preference
-        ? (preference, _choice.NumberKey is { } key && LeastChoice.NumberOf(recipient, key) is null)
-        : null;
+    /// <summary>Ranks by preference, and within it puts those last that lack the number.</summary>
+    private int RankOf(in Recipient recipient) => recipient.Preference is { } preference
+        ? (2 * (int)preference) + (_choice.NumberKey is { } key && LeastChoice.NumberOf(recipient, key) is null ? 1 : 0)
+        : Unavailable;
 
     private sealed record Key(object Among, string? NumberKey);
 }

@@ -5,6 +5,7 @@ using Xunit;
 namespace Gossip.Tests.Messaging.Targets;
 
 /// <summary>Targets by tag expression and metadata, and targets that select one of several members.</summary>
+[Virtual]
 public class TagExpressionTests
 {
     private readonly TestNode _sender = new MessagingCluster().Add([]);
