@@ -46,7 +46,8 @@ internal sealed record FeaturePeers(string Redis, string FlushingRedis, int TlsP
 [GenerateSerializer]
 internal sealed record Item(string Product, int Count, decimal Price, DateTime Added)
 {
-    public static Item Of(int number) => new($"green-tea-{number}g", number, 7.95m + number, new DateTime(2027, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddSeconds(number));
+    public static Item Of(int number) =>
+        new($"green-tea-{number}g", number, 7.95m + number, new DateTime(2027, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddSeconds(number));
 }
 
 [GenerateSerializer]
@@ -59,5 +60,6 @@ internal union Choice(int, Item);
 
 internal sealed record Choices(List<Choice> All)
 {
-    public static Choices Of(int count) => new([.. Enumerable.Range(0, count).Select(static number => number % 2 == 0 ? new Choice(number) : new Choice(Item.Of(number)))]);
+    public static Choices Of(int count) =>
+        new([.. Enumerable.Range(0, count).Select(static number => number % 2 == 0 ? new Choice(number) : new Choice(Item.Of(number)))]);
 }

@@ -91,7 +91,11 @@ internal sealed class FeatureDesk(IServiceProvider services, SiloSettings settin
                 .BuildServiceProvider();
             _reminders[call.Via] = table = owner.GetRequiredService<IReminderTable>();
             await table.StartAsync(CancellationToken.None);
-            await Parallel.ForAsync(0, Reminders, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (number, _) => await table.UpsertRow(ReminderOf(number)));
+            await Parallel.ForAsync(
+                0,
+                Reminders,
+                new ParallelOptions { MaxDegreeOfParallelism = 256 },
+                async (number, token) => await table.UpsertRow(ReminderOf(number), token));
         }
 
         var begin = (uint)((3 * loop) + 1) * RangeLength;

@@ -59,7 +59,8 @@ internal sealed class FeatureRows(SiloProcess[] silos, int rounds, CancellationT
         from size in sizes
         from count in atATime
         from peer in peers
-        select (name.Replace("{0}", $"{size}", StringComparison.Ordinal) + (count > 1 ? $", {count} at a time" : ""), new FeatureCall(feature, peer, size, count));
+        let title = name.Replace("{0}", $"{size}", StringComparison.Ordinal)
+        select (count > 1 ? $"{title}, {count} at a time" : title, new FeatureCall(feature, peer, size, count));
 
     private async Task CompareAsync(string name, FeatureCall peer)
     {
