@@ -129,7 +129,7 @@ public sealed partial class DiagnosticsTests
                 .Select(static metric => $"`{metric.Name}` {metric.Description!.TrimEnd('.')}"),
             documented);
         Assert.All(metrics.Values, static metric =>
-            Assert.Equal(metric.Name.EndsWith(".duration", StringComparison.Ordinal) || metric.Name == "gossip.locks.waited", metric.Unit == "s"));
+            Assert.Equal(metric.Name.Split('.')[^1] is "duration" or "age" || metric.Name == "gossip.locks.waited", metric.Unit == "s"));
         Assert.All(
             metrics.Values,
             static metric => Assert.Equal(
