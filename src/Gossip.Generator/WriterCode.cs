@@ -77,6 +77,7 @@ internal static class WriterCode
             yield return field switch
             {
                 { Shape: Shape.Bytes } => $"!{field.Source}.IsEmpty",
+                { Shape: Shape.Text } => $"!string.IsNullOrEmpty({field.Source})",
                 { Generation: not null } => $"!{field.Source}.Id.IsNone",
                 _ when field.Type.Has("IsNone") => $"!{field.Source}.IsNone",
                 _ => $"{field.Source} != default",

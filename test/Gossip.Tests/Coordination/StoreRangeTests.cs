@@ -1,3 +1,4 @@
+using Gossip.Coordination;
 using Gossip.Engine;
 using Gossip.Testing;
 using Xunit;
@@ -8,6 +9,11 @@ namespace Gossip.Tests.Coordination;
 public sealed class StoreRangeTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    /// <summary>A voter of the last release refuses a question with any further field, even an empty one.</summary>
+    [Fact]
+    public void Question_without_an_end_has_only_the_released_fields() =>
+        Assert.Equal("080112016b1a00", Convert.ToHexStringLower(new ReadQuestion(ReadKind.Entry, "k").Encode()));
 
     [Theory]
     [InlineData(false)]
