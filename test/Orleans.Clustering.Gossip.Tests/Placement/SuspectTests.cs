@@ -79,8 +79,11 @@ public sealed class SuspectTests : IAsyncDisposable
 
         async Task DeactivateAsync()
         {
+            // The directory sends calls to a grain's silo until its deactivation has ended.
+            var active = _cluster.Silos.SelectMany(static silo => silo.Get<LocalGrains>().All).Where(static grain => grain.Instance is LocalTally);
+            List<Task> ends = [.. active.Select(static grain => grain.Context.Deactivated)];
             await Task.WhenAll(GetGrains<LocalTally>().Select(static grain => grain.DeactivateAsync()));
-            await Awaiting.UntilAsync(() => Enumerable.Range(0, 3).Sum(CountLocal) == 0);
+            await Task.WhenAll(ends);
             _cluster.Silos.ForEach(silo => _cluster.Silos.ForEach(other => silo.Get<AddressCaches>().Forget(other.Address())));
         }
 
@@ -115,8 +118,6 @@ public sealed class SuspectTests : IAsyncDisposable
             () => Task.FromResult(client.Get<IClusterManifestProvider>().Current.Silos.ContainsKey(later.Address())), TimeSpan.FromSeconds(30));
         Assert.Equal([1], await _cluster.FindAsync([client.Get<IGrainFactory>().GetGrain<ITallyGrain>("a", typeof(PlainTally).FullName)]));
     }
-
-    private int CountLocal(int silo) => _cluster[silo].Get<LocalGrains>().All.Count(static grain => grain.Instance is LocalTally);
 
     private Task StartAsync() => _cluster.StartAsync(3, silo => silo
         .AddPlacementDirector<UsersPlacement, UsersDirector>()
