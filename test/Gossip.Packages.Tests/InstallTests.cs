@@ -285,7 +285,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     {
         await workshop.WithPackagesAsync();
         var packages = Directory.GetFiles(workshop.Packages, "*.nupkg");
-        Assert.Equal(15, packages.Count(static package => !ToolOfOnePlatform().IsMatch(package)));
+        Assert.Equal(16, packages.Count(static package => !ToolOfOnePlatform().IsMatch(package)));
         Assert.All(packages, CheckDescription);
         Assert.Matches(@"^0\.14\.\d{10}(\.\d+)?$", workshop.Version);
         Assert.All(packages, package => Assert.EndsWith($".{workshop.Version}.nupkg", package, StringComparison.Ordinal));
