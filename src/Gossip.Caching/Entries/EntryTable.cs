@@ -33,6 +33,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
     private CacheMember? _member;
     private long _tableStart;
     private long _serial;
+    private long _highestForgottenStamp;
 
     public EntryBudget Budget => budget;
 
@@ -171,6 +172,12 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                     Position++;
                     existing.Position = Position;
                     continue;
+                }
+
+                // A member may just have copied an entry that is gone here, and whose stamp is not below that of its removal.
+                if (RecentRemovals.Concerns(item) && _highestForgottenStamp >= item.Stamp)
+                {
+                    reply = reply with { Stamp = Math.Max(reply.Stamp, _highestForgottenStamp), Outbid = reply.Outbid.Add(item.Stamp) };
                 }
 
                 Position++;
@@ -369,6 +376,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
         Unlink(entry);
         ref var forgotten = ref _forgotten[Slot(entry.Key)];
         forgotten = Math.Max(forgotten, entry.Position);
+        _highestForgottenStamp = Math.Max(_highestForgottenStamp, entry.Stamp);
     }
 
     private void Unlink(CacheEntry entry)

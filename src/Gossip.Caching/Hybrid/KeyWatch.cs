@@ -6,6 +6,9 @@ internal sealed class KeyWatch(string key, long term)
     /// <summary>Whether the owners had an entry. If it has expired or cannot be read, the computed value replaces it.</summary>
     public bool HasFoundEntry { get; set; }
 
+    /// <summary>The stamp of a removal that arrived shortly before the watch began, and that the owners may not have yet. Otherwise 0.</summary>
+    public long Floor { get; set; }
+
     /// <summary>Bounds the memory of a factory that never ends. Beyond it, all tags count as removed.</summary>
     private const int MaxTags = 1024;
 
@@ -21,6 +24,15 @@ internal sealed class KeyWatch(string key, long term)
     public int Writes => Volatile.Read(ref _writes);
 
     public void NoteWrite() => Interlocked.Increment(ref _writes);
+
+    /// <summary>A value below the <see cref="Floor"/> counts as one whose removal arrived while it was loaded.</summary>
+    public void NoteStamp(long stamp)
+    {
+        if (stamp < Floor)
+        {
+            NoteRemoval(LocalCopies.Wildcard);
+        }
+    }
 
     /// <summary>Any tag can matter, because the tags of a stored value are unknown until it arrives.</summary>
     public void NoteRemoval(string tag)

@@ -5,8 +5,8 @@ namespace Gossip.Caching;
 
 /// <summary>Keeps the values of all hybrid caches of this node until they are invalidated, expire or need to make room. A hit takes no lock.</summary>
 /// <remarks>
-/// A writer sends <see cref="Operation.Invalidate"/> to all members before its call returns. A node without a lease may miss that request, so a copy is
-/// valid only in the <see cref="ClusterCache.Term"/> in which it was made. A <see cref="KeyWatch"/> catches the invalidations of a value that is being loaded.
+/// A writer tells all members before its call returns. A node without a lease may miss that, so a copy is valid only in the <see cref="ClusterCache.Term"/>
+/// in which it was made. A <see cref="KeyWatch"/> catches the invalidations of a value that is being loaded.
 /// </remarks>
 internal sealed class LocalCopies : IDisposable
 {
@@ -68,6 +68,8 @@ internal sealed class LocalCopies : IDisposable
         {
             Link(_watches, watch.Key, watch);
         }
+
+        watch.Floor = _cache.FloorOf(watch.Key); // afterwards, so that the watch misses no removal
     }
 
     public void Unwatch(KeyWatch watch)

@@ -57,9 +57,10 @@ internal sealed class CacheScript(GossipTestCluster cluster, GossipCacheOptions 
 
     /// <param name="name">The node.</param>
     /// <param name="clockError">How far the node's wall clock is ahead.</param>
-    public async Task AddAsync(string name, TimeSpan clockError = default)
+    /// <param name="configure">Changes the node's options.</param>
+    public async Task AddAsync(string name, TimeSpan clockError = default, Action<GossipOptions>? configure = null)
     {
-        await cluster.AddAsync(name, cancellationToken: Token);
+        await cluster.AddAsync(name, configure, Token);
         Attach(name, clockError);
         await cluster.UntilAsync(() => _nodes[name].Manager.Leased?.Table.Members.Length == _nodes.Count, cancellationToken: Token);
     }

@@ -29,6 +29,17 @@ public sealed class EntryTableTests
         Assert.InRange(_table.Budget.Bytes, Budget * 0.99, Budget);
     }
 
+    [Fact]
+    public void Removal_is_outbid_by_an_evicted_entry_that_a_member_may_have_copied()
+    {
+        _table.Write(Current, Item(Key, stamp: 9, size: 1024));
+        _table.Write(Current, Item("hlarge", stamp: 1, size: Budget - 1024));
+        Assert.False(Has(Key));
+
+        Assert.Equal([5], _table.Write(Current, CacheItem.Removal(Key) with { Stamp = 5 }).Outbid);
+        Assert.Empty(_table.Write(Current, CacheItem.Removal(Key) with { Stamp = 10 }).Outbid);
+    }
+
     [Theory]
     [InlineData(Budget / 4)]
     [InlineData(Budget * 3 / 4)]

@@ -1,3 +1,5 @@
+using Gossip.Caching;
+using Gossip.Engine;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -60,6 +62,50 @@ public sealed class GossipHybridCacheTests
             began.SetResult();
             return new(database.Task);
         }
+    }
+
+    /// <summary>The longer delay outlasts the reader's memory of the removal.</summary>
+    [Theory]
+    [InlineData(0.1)]
+    [InlineData(4.5)]
+    public async Task Old_value_that_is_read_while_its_removal_is_on_the_way_to_the_owner_does_not_stay(double seconds)
+    {
+        await using var script = await CacheScript.StartAsync("abc", new() { Copies = 1 });
+        var names = script.Nodes.Keys.OrderByDescending(name => IsOwner(script.Nodes[name].Manager.Leased!)).ToList();
+        var (owner, remover, reader) = (names[0], names[1], names[2]);
+        await GetAsync(script, owner, "old");
+        var arrival = new TaskCompletionSource();
+        Intercept(script, owner, Operation.Write, () => arrival.Task);
+
+        var removal = ChangeAsync(script.Hybrid(remover), "key");
+        await script.Cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds), Token);
+        Assert.Equal("old", await GetAsync(script, reader, "computed"));
+        arrival.SetResult();
+        await script.Cluster.RunAsync(removal, Token);
+
+        Assert.Equal("new", await GetAsync(script, reader, "new"));
+        Assert.Equal("new", await GetAsync(script, reader, "computed", CopyOnly));
+
+        static bool IsOwner(CacheLink link) => (link.PartitionOf("hkey").Writers & link.OwnBit) != 0;
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 3)]
+    public async Task Removal_needs_a_second_round_only_beside_the_last_release(bool hasOldMember, int invalidations)
+    {
+        await using var script = await CacheScript.StartAsync("abc");
+        await script.AddAsync("d", configure: options => options.Features &= hasOldMember ? ~NodeFeatures.Release014 : NodeFeatures.All);
+        await script.SettledAsync();
+        var seen = 0;
+        foreach (var node in script.Nodes.Keys)
+        {
+            Intercept(script, node, Operation.Invalidate, () => Task.FromResult(seen++));
+        }
+
+        await script.Cluster.RunAsync(ChangeAsync(script.Hybrid("a"), "key"), Token);
+
+        Assert.Equal(invalidations, seen);
     }
 
     [Fact]
@@ -155,6 +201,17 @@ public sealed class GossipHybridCacheTests
 
     private static Task<string?> GetAsync(CacheScript script, HybridCache cache, string? computed, HybridCacheEntryOptions? options) =>
         script.Cluster.RunAsync(cache.GetOrCreateAsync("key", _ => ValueTask.FromResult(computed), options, ["tag"], Token).AsTask(), Token);
+
+    private static void Intercept(CacheScript script, string node, Operation operation, Func<Task> before) =>
+        script.Cluster[node].Messages.Use(async (context, next, token) =>
+        {
+            if (context.Type == CacheWire.QuickType && CacheRequest.TryRead(context.ReadBytes().Span, out var request) && request.Operation == operation)
+            {
+                await before();
+            }
+
+            return await next(context, token);
+        });
 
     private static Task ChangeAsync(HybridCache cache, string way) => way switch
     {
