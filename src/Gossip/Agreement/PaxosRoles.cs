@@ -152,7 +152,8 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
             context.Outbox.Proposals.AddRange(output.Proposals);
         }
 
-        context.Outbox.Results.AddRange(output.Results.Where(static result => result.Ticket != CoordinatorTakeover.InternalTicket));
+        output.Results.RemoveAll(static result => result.Ticket == CoordinatorTakeover.InternalTicket);
+        context.Outbox.Results.AddRange(output.Results);
         output.Clear();
     }
 

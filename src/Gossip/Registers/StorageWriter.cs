@@ -143,7 +143,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
         while (Interlocked.Add(ref _waiting, -batch.Count) > 0);
     }
 
-    private static long SizeOf(Write write) => (write.Record as AcceptRecord)?.Delta.Batches.Sum(static batch => batch.Encoded.Length) ?? 0;
+    private static long SizeOf(Write write) => (write.Record as AcceptRecord)?.Delta.BatchBytes ?? 0;
 
     private async ValueTask WriteBatchAsync(List<Write> batch)
     {

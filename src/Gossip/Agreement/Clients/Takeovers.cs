@@ -194,7 +194,7 @@ internal sealed class Takeovers(
     private Instant FindPollTime()
     {
         var time = Instant.Never;
-        if (changes.Count == 0 || epoch.Configuration?.Acceptors.Any(voter => poll.CanPoll(voter.Node)) != true)
+        if (changes.Count == 0 || !CanPollAnyVoter())
         {
             return time;
         }
@@ -208,6 +208,19 @@ internal sealed class Takeovers(
         }
 
         return time;
+    }
+
+    private bool CanPollAnyVoter()
+    {
+        foreach (var voter in epoch.Configuration?.Acceptors ?? [])
+        {
+            if (poll.CanPoll(voter.Node))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private void Decide(Instant now, List<PendingChange> overdue, Configuration voters)
