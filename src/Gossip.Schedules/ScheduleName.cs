@@ -4,7 +4,7 @@ namespace Gossip.Schedules;
 
 /// <summary>The name of a schedule within its application, and the store keys that follow from it.</summary>
 /// <remarks>
-/// The first application that claims a name keeps the plain keys, which 0.12 has used for all. So its nodes share one lock and one record in a rollout.
+/// The first application that claims a name keeps the plain keys, under which releases up to 0.12 have stored all schedules.
 /// </remarks>
 internal sealed record ScheduleName(string Text, string? Application)
 {

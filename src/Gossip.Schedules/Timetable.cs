@@ -58,7 +58,7 @@ internal sealed class Timetable(CronExpression expression, TimeZoneInfo zone, Mi
         return (next, skipped);
     }
 
-    /// <summary>Whether a record is the occurrence of another expression. Version 0.3 does not store its expression, so only this reveals a change.</summary>
+    /// <summary>Whether a record is the occurrence of another expression. A record of 0.3 lacks its expression, so only this reveals a change.</summary>
     public bool IsForeign(DateTimeOffset last) => IsWholeSecond(last) && After(last.AddSeconds(-1)) != last;
 
     private static bool IsWholeSecond(DateTimeOffset time) => time.Ticks % TimeSpan.TicksPerSecond == 0;

@@ -9,6 +9,6 @@ public sealed class GossipGrainStorageOptions : IStorageProviderSerializerOption
     /// The serializer that writes state. State that the silo's default serializer wrote is still read. Default: the <see cref="IGrainStorageSerializer"/>
     /// that is registered with the storage's name as its key, or else the silo's default. In the configuration, <c>SerializerKey</c> names another key.
     /// </summary>
-    /// <remarks>All silos need the same serializer. Silos of version 0.2 can read only what the default serializer writes.</remarks>
+    /// <remarks>All silos need the same serializer.</remarks>
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
 }

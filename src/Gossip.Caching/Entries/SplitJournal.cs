@@ -3,7 +3,7 @@ namespace Gossip.Caching;
 /// <summary>What an owner knows of the writes to a key since the requesting node's cache split off.</summary>
 internal enum KeyHistory
 {
-    /// <summary>The key or one of its tags was written. An owner of version 0.4 always says this.</summary>
+    /// <summary>The key or one of its tags was written.</summary>
     Written,
 
     /// <summary>The owner got the partition after the split, and has copied a write of unknown age.</summary>

@@ -56,7 +56,7 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
 /// <summary>The one byte of the reply to a <see cref="Batch"/>.</summary>
 internal enum Receipt : byte
 {
-    /// <summary>The reply of version 0.3, which reads <see cref="Current"/> and <see cref="Outdated"/> as this, too.</summary>
+    /// <summary>The batch was applied. The reply does not say whether the sender's view is current.</summary>
     Applied = 1,
 
     /// <summary>The receiver does not see the sender as a member yet.</summary>

@@ -2,7 +2,7 @@ namespace Gossip.Coordination;
 
 /// <summary>The limits of the locks and the store. They are enforced when an operation is decoded and applied, so every voter checks them.</summary>
 /// <remarks>
-/// A store begins small, with the limits of older library versions, and becomes large by an <see cref="EnlargeStore"/>. All voters must apply the same limits,
+/// A store begins small, with the limits of its format 1, and becomes large by an <see cref="EnlargeStore"/>. All voters must apply the same limits,
 /// so other numbers need another such step.
 /// </remarks>
 internal static class CoordinationLimits

@@ -6,11 +6,10 @@ namespace Gossip.Coordination;
 
 /// <summary>
 /// Encodes the hidden table row through which nodes find the register (the value that the voters agree on) for the locks and the store. The row holds the
-/// register's identity and its first voters. Silos that run an older library version do not hide the row, and read it as a dead silo.
+/// register's identity and its first voters.
 /// </summary>
 /// <remarks>
-/// The row imitates an Orleans silo's entry, because nodes of version 0.1 must preserve its data without understanding it. Those nodes would drop a new field
-/// of the table, and could not replay a new kind of change. They would also fail on a row that is not a silo's entry. The data cannot be kept elsewhere. The
+/// The row imitates an Orleans silo's entry, because the table's format 1 has no other rows. The data cannot be kept elsewhere. The
 /// table also stores operation results for clients that retry, but discards them after four minutes. Gossip is not linearizable, so two nodes that relied on it
 /// could each create a register.
 /// </remarks>

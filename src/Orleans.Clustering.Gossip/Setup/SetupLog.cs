@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Tells the operator where a silo's addresses differ from what Orleans or the seeds suggest.</summary>
 internal static partial class SetupLog
 {
-    /// <summary>The category is that of version 0.7, because filters and alerts may name it.</summary>
+    /// <summary>Filters and alerts may name the category, so it does not follow the class.</summary>
     public const string Category = "Orleans.Clustering.Gossip.SharedAddress";
 
     public static void Write(ILogger logger, SiloSetup setup, GrainConnections connections)

@@ -9,8 +9,8 @@ namespace Orleans.Clustering.Gossip;
 /// difference between a null list and an empty one, and times to the tick. Times are read back as UTC, which is how Orleans treats them.
 /// </summary>
 /// <remarks>
-/// A later version can add fields in two places, and an update of the row keeps both. Bytes after the last field are skipped, but readers of 0.1 and 0.2
-/// refuse them. While such readers may run, new fields go into the host name as a suffix. All releases keep that text, and Orleans only displays it.
+/// A later version can add fields in two places, and an update of the row keeps both. Bytes after the last field are skipped.
+/// A suffix of the host name is kept as text, which Orleans only displays.
 /// </remarks>
 internal static partial class SiloRow
 {

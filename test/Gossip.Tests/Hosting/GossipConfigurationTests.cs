@@ -281,18 +281,6 @@ public sealed class GossipConfigurationTests
         Assert.Equal(1, log.Count("Gossip:AllowedNetworks is empty, so it protects nothing"));
     }
 
-    [Fact]
-    public void Removed_setting_fails_the_start_unless_it_had_no_effect()
-    {
-        var log = new LogLines();
-        Read(Configuration(("UseVersion04Rules", "False")), log);
-
-        var error = Assert.ThrowsAny<Exception>(() => Read(("UseVersion04Rules", "true")));
-
-        Assert.Matches(@"Gossip:UseVersion04Rules was removed.*an \[Id\]", error.Message);
-        Assert.Equal(0, log.Count("UseVersion04Rules"));
-    }
-
     /// <summary>Only a shell replaces them, and no shell reads a configuration: the table would be lost with its container.</summary>
     [Theory]
     [InlineData("\"/var/lib/app/table\"", "quotation marks")]

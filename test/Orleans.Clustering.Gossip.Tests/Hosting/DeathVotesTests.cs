@@ -66,14 +66,6 @@ public sealed class DeathVotesTests : IDisposable
         Assert.Contains("Gossip:DeathVotes?", Assert.Single(error.Failures), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("ReportDeaths=false", "Gossip:ReportDeaths was removed in version 0.13. Use DeathVotes")]
-    [InlineData("ReportDeathsAfter=6s", "Gossip:ReportDeathsAfter was removed")]
-    [InlineData("Table:Expect=2", "Gossip:Table:Expect was removed")]
-    [InlineData("Table:ExpectOf=3", "set InitialNodes")]
-    public void Removed_option_fails_the_start_with_its_upgrade_step(string setting, string expected) =>
-        Assert.Contains(expected, Assert.ThrowsAny<Exception>(() => Read(setting)).Message, StringComparison.Ordinal);
-
     public void Dispose() => _warnings.Dispose();
 
     private GossipClusteringOptions Read(params string[] settings)

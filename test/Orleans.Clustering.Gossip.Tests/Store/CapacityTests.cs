@@ -38,18 +38,13 @@ public sealed class CapacityTests
         var (store, random) = (voter.GetRequiredService<GossipStore>(), new Random(1));
         var storage = (GossipGrainStorage)other.GetRequiredKeyedService<IGrainStorage>(StoreSilos.Storage);
 
-        // Earlier releases can read each stream until one outgrows their limit for a value.
-        Assert.Equal('{', (char)(await WriteAsync(subscribers: 100))[0]);
-        Assert.False(await voter.GetRequiredService<SiloStore>().IsLargeAsync());
-        await WriteAsync(subscribers: 120);
-        await Awaiting.UntilAsync(() => other.GetRequiredService<SiloStore>().IsLargeAsync().AsTask());
         Assert.InRange((await WriteAsync(subscribers: 100)).Length, 1, 7_000);
 
         var format = new StateFormat(StoreSilos.Storage, voter.GetRequiredService<IGrainStorageSerializer>(), voter);
         await FillAsync(store, Streams, () =>
         {
             var stream = new StreamState(StreamState.NextGuid(random), subscribers: 1, random);
-            return (stream.KeyIn(storage), MessagePayload.FromBytes(stream.Write(format, mayCompact: true)));
+            return (stream.KeyIn(storage), MessagePayload.FromBytes(stream.Write(format)));
         });
         List<uint> hashes = [];
         await FillAsync(store, Reminders, () =>

@@ -20,29 +20,19 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     private OrleansGrainStorageSerializer Binary => ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(silo.Provider);
 
     [Fact]
-    public void Small_store_holds_what_earlier_releases_read()
-    {
-        var stream = Stream(subscribers: 3);
-
-        Assert.Equal(Json.Serialize(Book).ToArray(), Format(Json).Write(Grain, Book, mayCompact: false).ToArray());
-        var read = JsonElement.Parse(stream.Write(Format(Json), mayCompact: false).Span);
-        Assert.Equal(3, read.GetProperty("Consumers").GetProperty("$values").GetArrayLength());
-    }
-
-    [Fact]
-    public void Other_state_than_subscriptions_stays_as_it_is_in_a_large_store() =>
-        Assert.Equal(Json.Serialize(Book).ToArray(), Format(Json).Write(Grain, Book, mayCompact: true).ToArray());
+    public void Other_state_than_subscriptions_stays_as_it_is() =>
+        Assert.Equal(Json.Serialize(Book).ToArray(), Format(Json).Write(Grain, Book).ToArray());
 
     [Theory]
     [InlineData(0, 100)]
     [InlineData(1, 160)]
     [InlineData(100, 7_000)]
     [InlineData(5_000, 350_000)]
-    public void Subscriptions_are_compact_in_a_large_store(int subscribers, int bytes)
+    public void Subscriptions_are_compact(int subscribers, int bytes)
     {
         var stream = Stream(subscribers);
 
-        var value = stream.Write(Format(Json), mayCompact: true);
+        var value = stream.Write(Format(Json));
 
         output.WriteLine($"{subscribers} subscribers: {value.Length} bytes");
         Assert.Equal($"{stream}", $"{StreamState.Read(Format(Json), stream.Grain, value)}");
@@ -50,19 +40,10 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     }
 
     [Fact]
-    public void Subscriptions_are_compact_at_once_with_the_binary_serializer()
+    public void Subscriptions_are_compact_with_the_binary_serializer()
     {
         var stream = Stream(subscribers: 1);
-        Assert.Equal(stream.Write(Format(Json), mayCompact: true).ToArray(), stream.Write(Format(Binary), mayCompact: false).ToArray());
-    }
-
-    [Fact]
-    public void Subscriptions_that_were_compact_stay_so_in_a_small_store()
-    {
-        var (stream, format) = (Stream(subscribers: 1), Format(Json));
-        var restored = stream.Write(Format(Json), mayCompact: true);
-
-        Assert.Equal(restored.ToArray(), StreamState.Read(format, stream.Grain, restored).Write(format, mayCompact: false).ToArray());
+        Assert.Equal(stream.Write(Format(Json)).ToArray(), stream.Write(Format(Binary)).ToArray());
     }
 
     [Fact]
@@ -70,12 +51,9 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     {
         var (stream, format) = (Stream(subscribers: 1), Format(new Scrambler(Json)));
 
-        var value = stream.Write(format, mayCompact: true).ToArray();
+        var value = stream.Write(format).ToArray();
 
-        Assert.EndsWith(
-            Convert.ToHexString(Scrambler.Flip(stream.Write(Format(Json), mayCompact: false))),
-            Convert.ToHexString(value),
-            StringComparison.Ordinal);
+        Assert.EndsWith(Convert.ToHexString(Scrambler.Flip(stream.Serialize(Json))), Convert.ToHexString(value), StringComparison.Ordinal);
         Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, value)}");
     }
 
@@ -83,12 +61,12 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     public void Earlier_state_is_read_after_a_serializer_was_chosen()
     {
         var stream = Stream(subscribers: 2);
-        foreach (var format in new[] { Format(Binary), Format(new Scrambler(Json)) })
+        foreach (var format in new[] { Format(Json), Format(Binary), Format(new Scrambler(Json)) })
         {
             Assert.Equal(Book.Items, format.Read<Cart>(Grain, Json.Serialize(Book))!.Items);
-            Assert.Equal(Book.Items, format.Read<Cart>(Grain, format.Write(Grain, Book, mayCompact: false))!.Items);
-            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Write(Format(Json), mayCompact: false))}");
-            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Write(Format(Json), mayCompact: true))}");
+            Assert.Equal(Book.Items, format.Read<Cart>(Grain, format.Write(Grain, Book))!.Items);
+            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Serialize(Json))}");
+            Assert.Equal($"{stream}", $"{StreamState.Read(format, stream.Grain, stream.Write(Format(Json)))}");
         }
     }
 
@@ -105,7 +83,7 @@ public sealed class StateFormatTests(StateFormatTests.Services silo, ITestOutput
     [Fact]
     public void State_of_a_missing_serializer_or_a_newer_version_is_refused()
     {
-        var value = Format(Binary).Write(Grain, Book, mayCompact: false).ToArray();
+        var value = Format(Binary).Write(Grain, Book).ToArray();
         Assert.Contains("SerializerKey", Assert.Throws<PayloadException>(() => Format(Json).Read<Cart>(Grain, value)).Message, StringComparison.Ordinal);
 
         value[4] = 99;

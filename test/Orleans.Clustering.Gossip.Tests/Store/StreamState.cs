@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Net;
 using System.Reflection;
+using Orleans.Storage;
 using Orleans.Streams;
 
 namespace Orleans.Clustering.Gossip.Tests;
@@ -44,7 +45,9 @@ internal sealed class StreamState
 
     private interface ICalls
     {
-        ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state, bool mayCompact);
+        ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state);
+
+        BinaryData Serialize(IGrainStorageSerializer serializer, object state);
 
         object Read(StateFormat format, GrainId grain, ReadOnlyMemory<byte> value);
 
@@ -68,7 +71,10 @@ internal sealed class StreamState
 
     public static async Task<StreamState> ReadAsync(GossipGrainStorage storage, GrainId grain) => new(grain, await Calls.ReadAsync(storage, grain));
 
-    public ReadOnlyMemory<byte> Write(StateFormat format, bool mayCompact) => Calls.Write(format, Grain, _state, mayCompact);
+    public ReadOnlyMemory<byte> Write(StateFormat format) => Calls.Write(format, Grain, _state);
+
+    /// <summary>Gets the form without packing, which a small store of 0.13 has.</summary>
+    public ReadOnlyMemory<byte> Serialize(IGrainStorageSerializer serializer) => Calls.Serialize(serializer, _state);
 
     public Task WriteAsync(GossipGrainStorage storage) => Calls.WriteAsync(storage, Grain, _state);
 
@@ -79,7 +85,9 @@ internal sealed class StreamState
 
     private sealed class CallsOf<T> : ICalls
     {
-        public ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state, bool mayCompact) => format.Write(grain, (T)state, mayCompact);
+        public ReadOnlyMemory<byte> Write(StateFormat format, GrainId grain, object state) => format.Write(grain, (T)state);
+
+        public BinaryData Serialize(IGrainStorageSerializer serializer, object state) => serializer.Serialize((T)state);
 
         public object Read(StateFormat format, GrainId grain, ReadOnlyMemory<byte> value) => format.Read<T>(grain, value)!;
 

@@ -28,7 +28,7 @@ public sealed class StateStorage : IDisposable
 
     public IGrainFactory Grains => _silo.Provider.GetRequiredService<IGrainFactory>();
 
-    public BinaryData Write<T>(T state) => new(_format.Write(Grain, state, mayCompact: false));
+    public BinaryData Write<T>(T state) => new(_format.Write(Grain, state));
 
     public T Read<T>(BinaryData stored) => _format.Read<T>(Grain, stored)!;
 

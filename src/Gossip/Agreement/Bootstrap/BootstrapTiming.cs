@@ -15,7 +15,7 @@ internal sealed record BootstrapTiming
 
     /// <summary>
     /// How long a bootstrap node without a data directory waits after it starts, even if all bootstrap nodes are present. During this time, members that
-    /// have a register call it. The value also covers members of older library versions, which contact only a node that has just died.
+    /// have a register call it.
     /// </summary>
     public TimeSpan VolatileStartDelay { get; init; } = TimeSpan.FromSeconds(2);
 

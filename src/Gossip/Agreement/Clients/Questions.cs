@@ -18,7 +18,7 @@ internal interface IAnswerer
     byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question);
 }
 
-/// <summary>The questions of the reads that share a message. A node of an older library version ignores them, and sends the value.</summary>
+/// <summary>The questions of the reads that share a message.</summary>
 [WireMessage]
 internal sealed partial record Questions([Field(1, MaxCount = Questions.MaxCount)] ImmutableArray<EncodedItem> Items)
 {

@@ -30,8 +30,7 @@ internal sealed record RegisterCopy(
     public Guid Consent { get; init; }
 
     /// <summary>
-    /// For a copy of an earlier register, which names no <see cref="Register"/>: the number of registers between that one and the lost one. Version 0.4 offers
-    /// only a copy of the direct predecessor.
+    /// For a copy of an earlier register, which names no <see cref="Register"/>: the number of registers between that one and the lost one.
     /// </summary>
     [Field(46)]
     public int Remoteness { get; init; }

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 /// </summary>
 /// <remarks>
 /// A note is not part of the value, and acceptors keep it only in memory. A new coordinator gets the note of the highest ballot that its majority has
-/// accepted, so no later round was decided. It gets no note if those acceptors have restarted, or run an older library version.
+/// accepted, so no later round was decided. It gets no note if those acceptors have restarted.
 /// </remarks>
 /// <param name="Body">The note.</param>
 /// <param name="Age">The time since the acceptor received the note. At least this much time has passed since it was created.</param>

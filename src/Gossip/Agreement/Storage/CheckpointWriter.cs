@@ -22,7 +22,7 @@ internal sealed class CheckpointWriter(StorageDirectory directory, RecordFormat 
         {
             var files = new FileList(WriteFile(state, log), []);
             directory.CheckOwner(); // so that another process's checkpoint is not overwritten
-            directory.RaiseVersion(ReplicaIdentity.LargeVersion); // first, so that older library versions never take the list for damage
+            directory.RaiseVersion(ReplicaIdentity.LargeVersion); // first, so that the directory never has a list that its version lacks
             list = files.Encode();
             directory.WriteCheckpoint(log.Number, log.Sequence, list);
             return files;

@@ -1,8 +1,7 @@
 namespace Gossip.Agreement;
 
 /// <summary>
-/// Stands for a large state in a message. The receiver replaces it before it handles the message. Older library versions find its bytes malformed, and drop the
-/// message, so they never vote on a large state.
+/// Stands for a large state in a message. The receiver replaces it before it handles the message.
 /// </summary>
 internal sealed class StatePlaceholder : IRegisterState
 {

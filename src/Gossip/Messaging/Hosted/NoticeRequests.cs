@@ -11,7 +11,7 @@ internal sealed class NoticeRequests(INodeContext node, MessagingService messagi
 
     private const int RequestType = 42;
 
-    /// <summary>Enough for the next poll of a client up to version 0.10. A silent node must not hold up a start or a stop for longer.</summary>
+    /// <summary>A silent node must not hold up a start or a stop for longer.</summary>
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2), FailsFast = true };
 
     public Task SendAsync(NodeInstance to, SiloNotice notice, CancellationToken cancellationToken)

@@ -70,7 +70,7 @@ internal static class FailureReasons
     };
 
     /// <summary>
-    /// Whether a refusal proves that no handler ran. Some refusals concern the reply, and come from older versions or from this node's own limits.
+    /// Whether a refusal proves that no handler ran. Some refusals concern the reply.
     /// </summary>
     public static bool IsBeforeHandling(this FailureReason reason) =>
         reason is FailureReason.Stopping or FailureReason.Restarted or FailureReason.Expired or FailureReason.Overloaded or FailureReason.LibraryBusy;

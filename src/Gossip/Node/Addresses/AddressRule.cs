@@ -7,7 +7,7 @@ namespace Gossip.Node;
 /// Chooses the address of a node that listens on all addresses, and has no <see cref="GossipOptions.AdvertiseAddress"/>.
 /// </summary>
 /// <remarks>
-/// Up to version 0.6, a node took its first interface, and Orleans the lowest address. Clients and firewalls may depend on both. So these stay, unless the
+/// A plain node takes its first interface, and Orleans the lowest address. Clients and firewalls may depend on both. So these stay, unless the
 /// application names an address, or no cluster can have worked with them.
 /// </remarks>
 internal sealed class AddressRule(GossipOptions options, MachineAddresses machine, IEnumerable<IPAddress> seeds)

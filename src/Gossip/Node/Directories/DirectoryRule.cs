@@ -37,7 +37,7 @@ internal static class DirectoryRule
             CheckCluster(options, directory, mayRename: false);
             if (directory is { HasStorage: true, Note: null })
             {
-                // Version 0.1 or 0.2 does not say whose directory it is, so this may be its node's restart. After a rollback, it would not find the vote.
+                // A directory of 0.1 or 0.2 does not say whose it is, so this may be its node's restart.
                 throw DirectoryLock.InUse(directory.Path);
             }
 

@@ -104,7 +104,7 @@ internal sealed class MetadataValueJsonConverter : JsonConverter<MetadataValue>
                     }
                 }
 
-                return default; // version 0.1 of the library writes the kind without the value
+                return default; // JSON that 0.1 has stored names the kind without the value
             case JsonValueKind.Null:
                 return default;
             default:

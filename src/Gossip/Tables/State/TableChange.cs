@@ -29,7 +29,7 @@ internal sealed record UpdateRow(TableVersion Expected, string Key, long RowStam
 /// <param name="Rows">The keys of the rows, with the stamps that the caller read.</param>
 internal sealed record RemoveRows(ImmutableArray<(string Key, long Stamp)> Rows) : TableChange;
 
-/// <summary>Removes all rows, even the hidden one. The version continues to rise. Only older library versions send this change.</summary>
+/// <summary>Removes all rows, even the hidden one. The version continues to rise. Only older logs have this change.</summary>
 internal sealed record ClearTable : TableChange;
 
 /// <summary>Initializes a successor table from the rows of a lost table. Valid only as the successor's first change.</summary>

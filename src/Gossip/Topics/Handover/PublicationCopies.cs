@@ -5,8 +5,8 @@ namespace Gossip.Topics;
 
 /// <summary>Recognizes the publications that reach a client through several proxies during a handover. Pure (no I/O or clocks).</summary>
 /// <remarks>
-/// Nodes up to version 0.3 neither write nor forward <see cref="Publication.Number"/>. Their publications are compared by content: equal ones are delivered
-/// as often as the busiest proxy forwards them.
+/// A publication near the largest size has no room for a <see cref="Publication.Number"/>. Those of its origin are compared by content:
+/// equal ones are delivered as often as the busiest proxy forwards them.
 /// </remarks>
 internal sealed class PublicationCopies
 {

@@ -46,7 +46,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
     /// </summary>
     private const ulong CheckSequence = 1UL << 35;
 
-    /// <summary>The traits of a node that gets no answers by datagram. Nodes of 0.1 and 0.2 read only the first one.</summary>
+    /// <summary>The traits of a node that gets no answers by datagram.</summary>
     private const MemberTraits CutOff = MemberTraits.StreamOnly | MemberTraits.UdpBlocked;
 
     private readonly List<Member> _checked = [];

@@ -28,7 +28,7 @@ internal enum RollCallQuestions
 /// target. The probe's deadline stays, so a crash is found no later.
 /// </summary>
 /// <remarks>
-/// The question for any packet is a ping request without an endpoint, which nodes before version 0.4 ignore. After a crash, many members ask that question at
+/// The question for any packet is a ping request without an endpoint. After a crash, many members ask that question at
 /// once. To save traffic, the receiver sends no nacks, and pings the target once for all of them.
 /// </remarks>
 internal sealed class RollCall(EngineContext context, List<Probe> probes, Action<Member> ping)
