@@ -20,7 +20,8 @@ public sealed partial class ResultTypeTests
         typeof(GossipNode), typeof(GossipMessaging), typeof(GossipTopics), typeof(GossipStreams), typeof(GossipLocks), typeof(GossipStore), typeof(GossipKeys),
         typeof(GossipChannels), typeof(GossipStream), typeof(TopicInbox), typeof(NodeGroup<>), typeof(TableRecovery), typeof(MessageTypeRegistry),
         typeof(GossipWebEndpoint), typeof(GossipWebRequest), typeof(GossipWebAnswer), typeof(OutboundResult), typeof(MessagePackCodec), typeof(JsonCodec),
-        typeof(BrotliCompressor), typeof(GossipAddress), typeof(TagExpression), typeof(TopicPattern), typeof(MetadataFilter), typeof(MessageOrdering),
+        typeof(BrotliCompressor), typeof(ZstandardCompressor),
+        typeof(GossipAddress), typeof(TagExpression), typeof(TopicPattern), typeof(MetadataFilter), typeof(MessageOrdering),
         typeof(NodeConfigured), typeof(GossipApplicationPart), typeof(GossipSection), typeof(MessageHostLink),
     ];
 

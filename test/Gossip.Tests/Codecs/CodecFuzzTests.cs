@@ -49,6 +49,9 @@ public sealed class CodecFuzzTests
     public void Mutated_Brotli_payloads_are_opened_or_refused() => Decompress(BrotliCompressor.Default);
 
     [Fact]
+    public void Mutated_Zstandard_payloads_are_opened_or_refused() => Decompress(ZstandardCompressor.Default);
+
+    [Fact]
     public void Mutated_Snappy_payloads_are_opened_or_refused() => Decompress(SnappyCompressor.Default);
 
     [Fact]

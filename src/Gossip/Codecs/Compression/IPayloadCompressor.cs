@@ -7,8 +7,8 @@ namespace Gossip;
 public interface IPayloadCompressor
 {
     /// <summary>
-    /// Gets the number that identifies the compressor in messages. It must be the same on all nodes. 1 is Brotli and 2 is Snappy. For your own compressors, use
-    /// numbers from 64 to 255.
+    /// Gets the number that identifies the compressor in messages. It must be the same on all nodes. 1 is Brotli, 2 is Snappy and 3 is Zstandard. For your own
+    /// compressors, use numbers from 64 to 255.
     /// </summary>
     int Id { get; }
 

@@ -27,6 +27,7 @@ public sealed class PayloadCompressionTests
         Assert.True(plain > Large, $"{plain}");
         Assert.InRange(brotli, 1, Large / 4);
         Assert.InRange(snappy, 1, Large / 4);
+        Assert.InRange(await SendAsync(ZstandardCompressor.Default), 1, Large / 4);
         Assert.NotEqual(brotli, snappy);
 
         async Task<int> SendAsync(IPayloadCompressor? compressor)
