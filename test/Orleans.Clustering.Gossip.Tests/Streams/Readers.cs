@@ -17,6 +17,8 @@ internal interface IExplicitReader : IGrainWithStringKey
     Task SubscribeAndPublishAsync(string stream, int number);
 
     Task UnsubscribeAsync();
+
+    Task DeactivateAsync();
 }
 
 [ImplicitStreamSubscription(Namespace)]
@@ -44,6 +46,21 @@ internal sealed class ExplicitReader(StreamSite site) : Grain, IExplicitReader
     private StreamSubscriptionHandle<int>? _subscription;
 
     private string Key => this.GetPrimaryKeyString();
+
+    /// <summary>Takes up its subscriptions to the stream that has its own key.</summary>
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        foreach (var handle in await StreamOf(Key).GetAllSubscriptionHandles())
+        {
+            _subscription = await handle.ResumeAsync(new Observer(site, Key));
+        }
+    }
+
+    public Task DeactivateAsync()
+    {
+        DeactivateOnIdle();
+        return Task.CompletedTask;
+    }
 
     public async Task SubscribeAsync(string stream, string? filter) =>
         _subscription = await StreamOf(stream).SubscribeAsync(new Observer(site, Key), null, filter);
@@ -73,5 +90,10 @@ internal sealed class ExplicitReader(StreamSite site) : Grain, IExplicitReader
 
 internal sealed class EvenFilter : IStreamFilter
 {
-    public bool ShouldDeliver(StreamId streamId, object item, string? filterData) => filterData != "even" || (int)item % 2 == 0;
+    public bool ShouldDeliver(StreamId streamId, object item, string? filterData) => filterData switch
+    {
+        "even" => (int)item % 2 == 0,
+        "broken" => throw new InvalidOperationException("a broken filter"),
+        _ => true,
+    };
 }

@@ -55,6 +55,69 @@ public sealed class StreamDeliveryTests
     }
 
     [Fact]
+    public async Task Each_subscription_of_one_grain_gets_the_events_also_after_a_deactivation()
+    {
+        await using var site = await StreamSite.StartAsync();
+        var (reader, stream) = (Reader(site, "s"), site.Stream(ExplicitReader.Namespace, "s"));
+        await reader.SubscribeAsync("s");
+        await reader.SubscribeAsync("s");
+        await stream.OnNextAsync(0);
+        await site.UntilDrainedAsync();
+
+        await reader.DeactivateAsync();
+        await stream.OnNextAsync(1);
+        await site.UntilDrainedAsync();
+        await reader.UnsubscribeAsync();
+        await stream.OnNextAsync(2);
+        await site.UntilDrainedAsync();
+
+        Assert.Equal([0, 0, 1, 1, 2], site.HandledBy("s"));
+    }
+
+    [Fact]
+    public async Task Client_moves_its_subscription_to_another_observer_and_ends_it()
+    {
+        await using var site = await StreamSite.StartAsync();
+        var stream = site.Stream("plain", "s");
+        var handle = await stream.SubscribeAsync((number, _) => site.HandleAsync("first", number));
+        await stream.OnNextAsync(0);
+        await site.UntilDrainedAsync();
+
+        handle = await handle.ResumeAsync((number, _) => site.HandleAsync("second", number));
+        await stream.OnNextAsync(1);
+        await site.UntilDrainedAsync();
+        await handle.UnsubscribeAsync();
+        await stream.OnNextAsync(2);
+        await site.UntilDrainedAsync();
+
+        Assert.Equal([[0], [1]], [site.HandledBy("first"), site.HandledBy("second")]);
+        Assert.Empty(await stream.GetAllSubscriptionHandles());
+    }
+
+    [Fact]
+    public async Task Event_is_as_it_was_published_whatever_its_publisher_and_other_consumers_change()
+    {
+        await using var site = await StreamSite.StartAsync();
+        var stream = site.Cluster.Client.GetStreamProvider(StreamSite.Provider).GetStream<List<int>>("lists", "s");
+        await stream.SubscribeAsync((numbers, _) => TakeAsync(numbers));
+        await stream.SubscribeAsync((numbers, _) => TakeAsync(numbers));
+        List<int> published = [7];
+
+        var publishing = stream.OnNextAsync(published);
+        published[0] = 8;
+        await publishing;
+
+        await site.ExpectAsync("both", 7, 7);
+
+        Task TakeAsync(List<int> numbers)
+        {
+            var number = numbers[0];
+            numbers[0] = 9;
+            return site.HandleAsync("both", number);
+        }
+    }
+
+    [Fact]
     public async Task Subscriber_that_is_busy_after_subscribing_misses_nothing()
     {
         await using var site = await StreamSite.StartAsync();
@@ -108,6 +171,7 @@ public sealed class StreamDeliveryTests
             agents: options => options.BatchContainerBatchSize = groupSize, more: static silo => silo.AddStreamFilter<EvenFilter>(StreamSite.Provider));
         await Reader(site, "even").SubscribeAsync("s", "even");
         await Reader(site, "all").SubscribeAsync("s");
+        await Reader(site, "unfiltered").SubscribeAsync("s", "broken");
         await Reader(site, "sizes").SubscribeToBatchesAsync("b");
 
         await Task.WhenAll(StreamSite.Numbers(21).Select(number => site.Stream(ExplicitReader.Namespace, "s").OnNextAsync(number)));
@@ -115,6 +179,7 @@ public sealed class StreamDeliveryTests
 
         await site.UntilDrainedAsync();
         Assert.Equal(StreamSite.Numbers(21), site.HandledBy("all"));
+        Assert.Equal(StreamSite.Numbers(21), site.HandledBy("unfiltered"));
         Assert.Equal(StreamSite.Numbers(21).Where(static number => number % 2 == 0), site.HandledBy("even"));
         Assert.Equal([3], site.HandledBy("sizes"));
     }
