@@ -146,6 +146,27 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
     public async Task Trimmed_program_writes_a_type_by_the_attributes_of_MessagePack() =>
         Assert.DoesNotContain("GOSSIP001", await PublishTrimmedAsync("TrimmedAttributes", "stored 2 of tea as 92A374656102"), StringComparison.Ordinal);
 
+    /// <summary>MessagePack's analyzer refuses a member without a key.</summary>
+    [Fact]
+    public async Task MessagePack_brings_its_analyzer_only_on_request_and_its_version_4_fails_the_build()
+    {
+        await workshop.WithPackagesAsync();
+        var project = await NewProject.WriteAsync(workshop, "console", """
+            Console.WriteLine(new Letter());
+
+            [MessagePack.MessagePackObject]
+            public class Letter { public int Number { get; set; } }
+            """);
+        await project.AddPackageAsync("Orleans.Gossip", workshop.Version);
+        await project.BuildAsync();
+
+        await project.AddPackageAsync("MessagePack", "3.2.0");
+        Assert.Contains("MsgPack004", await project.FailBuildAsync(), StringComparison.Ordinal);
+
+        await project.AddPackageAsync("MessagePack", "4.1.2");
+        Assert.Contains("GOSSIP003: Orleans.Gossip needs MessagePack 3", await project.FailBuildAsync(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Tool_is_installed_and_runs()
     {

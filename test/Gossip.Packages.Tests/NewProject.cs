@@ -1,3 +1,5 @@
+using Xunit;
+
 namespace Gossip.Packages.Tests;
 
 /// <summary>A project that the SDK's template made in a workshop.</summary>
@@ -36,6 +38,14 @@ internal sealed class NewProject
     {
         await _workshop.SdkAsync(_folder, "build", "--output", "out");
         return Path.Combine(_folder, "out", "App.dll");
+    }
+
+    /// <summary>Demands that the build fails, and returns its output.</summary>
+    public async Task<string> FailBuildAsync()
+    {
+        var (exitCode, output) = await _workshop.TrySdkAsync(_folder, "build", "--output", "out");
+        Assert.NotEqual(0, exitCode);
+        return output;
     }
 
     /// <summary>Compiles the program ahead of time, and returns its path and the output of the compiler.</summary>
