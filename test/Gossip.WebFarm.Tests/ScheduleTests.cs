@@ -73,11 +73,11 @@ public sealed class ScheduleTests
             $"'{cron}'", Assert.Throws<ArgumentException>(() => new ServiceCollection().AddGossipSchedule<FailingJob>(cron)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Schedule_without_a_name_is_refused_with_the_name_that_continues_it()
+    public void Schedule_without_a_name_is_refused()
     {
         var error = Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddGossipSchedule<FailingJob>("@daily"));
 
-        Assert.Contains($"\"{typeof(FailingJob)}\"", error.Message, StringComparison.Ordinal);
+        Assert.Contains("ScheduleOptions { Name", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

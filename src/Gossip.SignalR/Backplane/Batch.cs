@@ -37,7 +37,7 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
     {
         try
         {
-            using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
+            using var reader = new BinaryReader(new ReadOnlyMemoryStream(bytes));
             var batch = new Batch(reader.ReadInt64(), reader.ReadInt64(), []);
             while (reader.BaseStream.Position < bytes.Length)
             {
@@ -56,7 +56,7 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
 /// <summary>The one byte of the reply to a <see cref="Batch"/>.</summary>
 internal enum Receipt : byte
 {
-    /// <summary>The batch was applied. The reply does not say whether the sender's view is current.</summary>
+    /// <summary>The batch was applied. A reply says so by <see cref="Current"/> or <see cref="Outdated"/>.</summary>
     Applied = 1,
 
     /// <summary>The receiver does not see the sender as a member yet.</summary>

@@ -75,7 +75,7 @@ internal static partial class SiloRow
     {
         try
         {
-            using var reader = new BinaryReader(new MemoryStream(row.ToArray(), writable: false), Encoding.UTF8);
+            using var reader = new BinaryReader(new ReadOnlyMemoryStream(row), Encoding.UTF8);
             if (reader.ReadByte() is var version && version != Version)
             {
                 throw new InvalidDataException(

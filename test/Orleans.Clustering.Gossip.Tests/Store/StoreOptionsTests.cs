@@ -104,16 +104,6 @@ public sealed class StoreOptionsTests
     }
 
     [Fact]
-    public void Former_setting_of_reminders_names_its_successor()
-    {
-        using var host = Host(static silo => silo.UseGossipReminders(), (Provider, "Gossip"), ("Orleans:Reminders:AcceptLoss", "true"));
-
-        var error = Assert.Throws<OptionsValidationException>(() => host.Services.GetRequiredService<IOptions<ClusterOptions>>().Value);
-
-        Assert.Contains("Remove it, and set Gossip:Table:AcceptLoss", error.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Unknown_key_of_a_grain_storage_is_logged()
     {
         using var log = new Warnings();

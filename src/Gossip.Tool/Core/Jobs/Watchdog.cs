@@ -8,6 +8,7 @@ namespace Gossip.Tool;
 /// Kills process groups and their descendants if the tool ends before it has disposed the watchdog. It is a shell that waits for the end of a pipe, which
 /// the kernel closes however the tool ends. It has a process group of its own, so it survives a signal to the tool's group.
 /// </summary>
+/// <remarks>.NET's <c>KillOnParentExit</c> ends only the shell, and leaves the shell's children running.</remarks>
 internal sealed class Watchdog : IDisposable
 {
     /// <summary>

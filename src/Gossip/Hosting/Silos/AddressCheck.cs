@@ -36,7 +36,7 @@ internal static class AddressCheck
             return null;
         }
 
-        return $"ClusterMember {member.Id.DisplayName} answers at {answering}, but advertises {advertised}, which this machine cannot reach. "
+        return $"Member {member.Id.DisplayName} answers at {answering}, but advertises {advertised}, which this machine cannot reach. "
             + $"On that member, set {nameof(GossipOptions.AdvertiseNetwork)} to the network that all silos and clients share, such as {NetworkOf(answering)}, "
             + $"or {nameof(GossipOptions.AdvertiseAddress)} to its address there. If it gives Orleans an AdvertisedIPAddress, change that too.";
     }
