@@ -25,7 +25,7 @@ internal sealed class RecentRemovals(TimeProvider time)
         lock (_gate)
         {
             Forget();
-            _current.Add(string.GetHashCode(key), stamp);
+            _current.Add(string.GetHashCode(key, StringComparison.Ordinal), stamp);
         }
     }
 
@@ -35,7 +35,7 @@ internal sealed class RecentRemovals(TimeProvider time)
         lock (_gate)
         {
             Forget();
-            var hash = string.GetHashCode(key);
+            var hash = string.GetHashCode(key, StringComparison.Ordinal);
             return Math.Max(_current.FloorOf(hash), _previous.FloorOf(hash));
         }
     }
