@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using System.Text.Json;
 using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
