@@ -160,7 +160,10 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         await project.AddPackageAsync("Orleans.Gossip", workshop.Version);
         await project.BuildAsync();
 
-        await project.AddPackageAsync("MessagePack", "3.2.0");
+        var contracts = workshop.NewFolder();
+        await workshop.SdkAsync(contracts, "new", "classlib", "--name", "Contracts", "--output", ".", "--no-restore");
+        await workshop.SdkAsync(contracts, "add", "package", "MessagePack", "--version", "3.2.0", "--no-restore");
+        await project.AddReferenceAsync(Path.Combine(contracts, "Contracts.csproj"));
         Assert.Contains("MsgPack004", await project.FailBuildAsync(), StringComparison.Ordinal);
 
         await project.AddPackageAsync("MessagePack", "4.1.2");
