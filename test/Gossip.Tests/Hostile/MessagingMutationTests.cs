@@ -32,11 +32,12 @@ public sealed class MessagingMutationTests
             return default;
         });
         var received = b.Messages.Service.Counters;
+        var connection = new DeafConnection();
         Fuzz.Run($"messaging, ours: {ours}", Golden(a, b), MessageBound, MessageFactor, input =>
         {
             if (PacketHeader.TryRead(input, out var header))
             {
-                b.Messages.Service.OnPacket(header with { ClusterHash = ours ? b.ClusterHash : b.ClusterHash + 1 }, input, null);
+                b.Messages.Service.OnPacket(header with { ClusterHash = ours ? b.ClusterHash : b.ClusterHash + 1 }, input, connection);
             }
 
             b.Messages.Service.OnBroadcast(ours ? a.Self : default, input[Math.Min(input.Length, PacketHeader.Size)..]);
@@ -61,6 +62,7 @@ public sealed class MessagingMutationTests
                 mode, MessagingCluster.Type, payload, a.TimeProvider.GetUtcNow(), new Dictionary<string, string> { ["k"] = "v" }, TimeSpan.FromSeconds(1));
             var packet = new byte[PacketHeader.Size + DataPacket.MaxFraming + DeliveryAddress.MaxSize + body.Length];
             packets.Add(packet[..DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(b.Self, sequence++), body.Span)]);
+            packets.Add(LanePacket.Of(header, b.Self, LanePacket.Call(body), lane: sequence));
         }
 
         return [.. packets, .. GoldenPackets.Data.Select(packet => packet.Bytes)];

@@ -87,8 +87,8 @@ public class CrashTests
         // Sends the same bytes for each generation, on a new connection, as if they had been under way during the restart.
         using var late = new TcpClient();
         await late.ConnectAsync(next.View.Local.Address, Token);
-        await late.GetStream().WriteAsync(Frame(a, last.Instance, "late", sequence: 1), Token);
-        await late.GetStream().WriteAsync(Frame(a, next.Instance, "in time", sequence: 2), Token);
+        await late.GetStream().WriteAsync(Frame(a, last.Instance, "late"), Token);
+        await late.GetStream().WriteAsync(Frame(a, next.Instance, "in time"), Token);
 
         await Awaiting.UntilAsync(() => handled.Count > 0);
         Assert.Equal(["in time"], handled);
@@ -109,14 +109,13 @@ public class CrashTests
         Assert.All(cluster.Nodes, node => Assert.Equal(2, node.View.Members.Length));
     }
 
-    private static byte[] Frame(GossipNode sender, NodeInstance target, string text, ulong sequence)
+    private static byte[] Frame(GossipNode sender, NodeInstance target, string text)
     {
-        var body = Envelope.EncodeBody(MessageMode.Reliable, Type, MessagePayload.FromText(text), DateTimeOffset.UnixEpoch, null, TimeSpan.FromSeconds(5)).Span;
-        var packet = new byte[body.Length + DataPacket.MaxFraming + DeliveryAddress.MaxSize];
+        var body = Envelope.EncodeBody(MessageMode.Reliable, Type, MessagePayload.FromText(text), DateTimeOffset.UnixEpoch, null, TimeSpan.FromSeconds(5));
         var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Data, 0, sender.RuntimeOrNull!.Identity.ClusterHash, sender.Instance);
-        var length = DataPacket.WriteEnvelope(packet, header, new DeliveryAddress(target, sequence), body);
-        var frame = new byte[FrameFormat.LengthSize + length];
-        FrameFormat.Write(frame, new(packet.AsSpan(0, length)));
+        var packet = LanePacket.Of(header, target, LanePacket.Call(body), lane: long.MaxValue);
+        var frame = new byte[FrameFormat.LengthSize + packet.Length];
+        FrameFormat.Write(frame, new(packet.AsSpan()));
         return frame;
     }
 }
