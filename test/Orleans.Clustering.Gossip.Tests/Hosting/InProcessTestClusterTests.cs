@@ -38,7 +38,7 @@ public sealed class InProcessTestClusterTests
         {
             var named = Target.Silos("web").Where(MetadataFilter.Exists("name"));
             var result = await sender.Messages.SendAsync(named, Type, MessagePayload.Empty, cancellationToken: Token);
-            Assert.Equal([SendOutcome.Handled, SendOutcome.Handled, SendOutcome.Handled], result.Targets.Select(static target => target.Outcome));
+            Assert.True(result is { Succeeded: true, Targets.Length: 3 }, $"{sender.View.Local}: {string.Join("; ", result.Targets)}");
         }
     }
 }

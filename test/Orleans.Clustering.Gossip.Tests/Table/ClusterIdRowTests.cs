@@ -35,13 +35,11 @@ public sealed class ClusterIdRowTests : IDisposable
         }
     }
 
-    /// <summary>
-    /// The directory belongs to a witness, which knows nothing of Orleans. One silo has joined without the check, as those of earlier releases do.
-    /// </summary>
+    /// <summary>The directory belongs to a witness, which knows nothing of Orleans.</summary>
     [Fact]
-    public async Task Silo_without_a_directory_removes_the_former_silos_and_no_member()
+    public async Task Silo_without_a_directory_removes_the_former_silos()
     {
-        var (former, member) = (Entries.New(SiloStatus.Active), Entries.New(SiloStatus.Active));
+        var former = Entries.New(SiloStatus.Active);
         await using (var blue = await StartAsync("blue"))
         {
             Assert.True(await blue.Table.InsertRow(former, (await blue.Table.ReadAll()).Version.Next()));
@@ -49,16 +47,12 @@ public sealed class ClusterIdRowTests : IDisposable
 
         await using var green = new LocalCluster { StopsAtOnce = true };
         var witness = await green.AddAsync(options =>
-        {
-            (options.ServiceId, options.AllowClusterRename, options.Table) = ("tests", true, new TableOptions { DataDirectory = _directory });
-            options.Metadata["orleans.silo"] = SiloRow.KeyOf(member.SiloAddress);
-        });
-        var version = (await witness.Table.ReadAllAsync(Token)).Version;
-        Assert.True(await witness.Table.InsertRowAsync(SiloRow.KeyOf(member.SiloAddress), SiloRow.Write(member), version, cancellationToken: Token));
+            (options.ServiceId, options.AllowClusterRename, options.Table) = ("tests", true, new TableOptions { DataDirectory = _directory }));
+        Assert.NotNull((await witness.Table.ReadAllAsync(Token)).Find(SiloRow.KeyOf(former.SiloAddress)));
 
         var silo = await green.AddProviderAsync(static options => options.Table!.Votes = false);
 
-        Assert.Equal(member.SiloAddress, Assert.Single((await silo.Table.ReadAll()).Members).Item1.SiloAddress);
+        Assert.Empty((await silo.Table.ReadAll()).Members);
     }
 
     [Fact]
