@@ -27,6 +27,7 @@ internal sealed partial class HandlerLifecycle(
         }
 
         lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.Active, OpenAsync, CloseAsync);
+        lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.Last, node.Messages.HostLink.FindActiveSilosAsync);
 
         // A failed start never reaches the Active stage. Messages that wait for the handlers to open would then delay the node's stop.
         lifecycle.Subscribe(nameof(HandlerLifecycle), ServiceLifecycleStage.RuntimeInitialize, static _ => Task.CompletedTask, token =>

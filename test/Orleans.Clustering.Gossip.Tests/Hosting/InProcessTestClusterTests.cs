@@ -13,9 +13,18 @@ public sealed class InProcessTestClusterTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>The silos' gossip ports do not follow from their silo ports, so the client must learn them.</summary>
+    /// <summary>Once its code is compiled, a cluster often starts before gossip has found all silos.</summary>
     [Fact]
     public async Task First_sends_reach_all_silos_without_a_wait()
+    {
+        for (var run = 0; run < 4; run++)
+        {
+            await DeployAndSendAsync();
+        }
+    }
+
+    /// <summary>The silos' gossip ports do not follow from their silo ports, so the client must learn them.</summary>
+    private static async Task DeployAndSendAsync()
     {
         var seed = LocalCluster.NewAddress();
         var builder = new InProcessTestClusterBuilder(initialSilosCount: 3);

@@ -9,6 +9,9 @@ namespace Gossip;
 /// <summary>Lets an <see cref="IMessageHost"/> decide which silos get the application's messages. For the Orleans provider, and not for applications.</summary>
 internal sealed class MessageHostLink
 {
+    /// <summary>A silo without gossip, or behind a blocked port, is never found.</summary>
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(2);
+
     private readonly INodeContext _node;
     private readonly SiloRoster _roster;
     private readonly SiloSignals _signals;
@@ -119,6 +122,15 @@ internal sealed class MessageHostLink
         }
 
         await _signals.AnnounceServingAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until gossip has found each silo that Orleans lists as active, or for 2 s. A send would report the others as unreachable.</summary>
+    public async Task FindActiveSilosAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(SearchTimeout, _node.TimeProvider);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        Task found = _node.Views.WaitForAsync(_ => _roster.Routing.Unfound.IsEmpty, wait.Token);
+        await found.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Makes all senders continue without this node. Call it before the handlers close. An unresponsive node delays it by 2 s.</summary>
