@@ -11,7 +11,8 @@ namespace Gossip.Codecs;
 /// Converts enumerations to numbers, or for the store to names if a converter asks for those. Both forms are read. Undefined values are preserved, because
 /// a newer version of the enumeration may define them.
 /// </summary>
-[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = "Trimming keeps the members of an enumeration.")]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Trimming keeps the members of an enumeration.")]
+[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = "As above. The trimmer sees the parameter as a field.")]
 internal sealed class EnumConverter(Type type, bool storesNames) : MessagePackConverter
 {
     private readonly MessagePackConverter _number = Scalars.Find(Enum.GetUnderlyingType(type))!;
