@@ -65,6 +65,8 @@ internal static class Protocol
 {
     public const string Application = "twin";
 
+    public const int MostSilos = 5;
+
     /// <summary>The number of Orleans clients. They share one process, which saves most of their start.</summary>
     public const int Clients = 5;
 

@@ -30,10 +30,16 @@ internal sealed class Visitor(IServiceProvider services)
 
     public IEnumerable<Visit> VisitsOf(int round) => _visits.Where(visit => visit.Round == round);
 
-    public async Task VisitAsync(int round)
+    public Task VisitAsync(int round) => Task.WhenAll(ChooseGrains(round).Select(grain => VisitAsync(grain, round)));
+
+    /// <summary>A client binds each new key to its next gateway, and keeps it there. So it needs as many keys as there can be gateways.</summary>
+    private IEnumerable<IHostGrain> ChooseGrains(int round) => services.GetService<ILocalSiloDetails>() is { } silo
+        ? [ChooseNewGrain(silo.SiloAddress)]
+        : Enumerable.Range(0, Protocol.MostSilos).Select(number => Get<GatewayGrain>(new Guid(round, (short)number, 0, new byte[8])));
+
+    private async Task VisitAsync(IHostGrain grain, int round)
     {
         var began = Protocol.Now;
-        var grain = services.GetService<ILocalSiloDetails>() is { } silo ? ChooseNewGrain(silo.SiloAddress) : Get<GatewayGrain>(Guid.Empty);
         var call = grain.GetSiloAsync();
         await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _visits.Enqueue(new Visit(round, began, call.IsCompletedSuccessfully ? await call : null));

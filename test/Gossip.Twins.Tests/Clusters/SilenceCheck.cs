@@ -10,7 +10,7 @@ internal sealed class SilenceCheck(TwinCluster cluster, Fault fault)
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
 
     private readonly AppProcess _victim = cluster.Silos.Skip(fault.Victim).Concat(cluster.Silos).First();
-    private readonly TimeSpan _began = Protocol.Now;
+    private TimeSpan _began;
 
     private IEnumerable<AppProcess> Others => Recovery.Running(cluster.Processes).Where(process => process != _victim);
 
@@ -18,7 +18,13 @@ internal sealed class SilenceCheck(TwinCluster cluster, Fault fault)
     public static bool Applies(TwinCluster cluster, Fault fault) =>
         fault.Kind is FaultKind.Pause or FaultKind.Freeze && fault.Length > Detection + Margin && cluster.Silos.Count > 2;
 
-    public Task BeginAsync() => cluster.SendToAllAsync(Command.Visit, cluster.Round);
+    /// <summary>Waits until each process gives the silo work. Otherwise the fault would show nothing, and there would be nothing to return.</summary>
+    public async Task BeginAsync()
+    {
+        await cluster.SendToAllAsync(Command.Visit, cluster.Round);
+        await WaitForWorkAsync(after: TimeSpan.Zero, "before the fault");
+        _began = Protocol.Now;
+    }
 
     public IEnumerable<string> FindCallsToSilent() =>
         from process in Others
@@ -27,10 +33,10 @@ internal sealed class SilenceCheck(TwinCluster cluster, Fault fault)
         where visit.Silo is null || visit.Silo == _victim.View?.Address
         select $"{process} after {(visit.Began - _began).TotalSeconds:0} s";
 
-    public Task WaitForReturnAsync() => Recovery.WaitAsync(() => Others
-        .Where(process => !_victim.Process.HasExited && !process.Status!.Visits.Any(IsReturn))
-        .Select(process => $"{process} gives {_victim} no work after its return")
-        .FirstOrDefault());
+    public Task WaitForReturnAsync() => WaitForWorkAsync(_began + fault.Length, "after its return");
 
-    private bool IsReturn(Visit visit) => visit.Began > _began + fault.Length && visit.Silo == _victim.View?.Address;
+    private Task WaitForWorkAsync(TimeSpan after, string when) => Recovery.WaitAsync(() => Others
+        .Where(process => !_victim.Process.HasExited && !process.Status!.Visits.Any(visit => visit.Began > after && visit.Silo == _victim.View?.Address))
+        .Select(process => $"{process} gives {_victim} no work {when}")
+        .FirstOrDefault());
 }

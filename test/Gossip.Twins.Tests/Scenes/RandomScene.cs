@@ -6,7 +6,6 @@ namespace Gossip.Twins.Tests;
 internal static class RandomScene
 {
     private const int FewestSilos = 2;
-    private const int MostSilos = 5;
     private const int FaultCount = 2;
 
     /// <summary>Orleans votes after 60 s without a message on an open connection. TCP's backoff can double the length of a cut.</summary>
@@ -30,7 +29,7 @@ internal static class RandomScene
         // The first numbers of neighbouring seeds would follow a pattern.
         var random = new Random(BitConverter.ToInt32(SHA256.HashData(BitConverter.GetBytes(seed))));
         var way = Pick(random, [Way.Beside, Way.Alone]);
-        var silos = random.Next(FewestSilos, MostSilos + 1);
+        var silos = random.Next(FewestSilos, Protocol.MostSilos + 1);
         var scene = new TwinScene(way, silos, Pick(random, Networks), []);
         var kinds = Enum.GetValues<FaultKind>().SelectMany(kind => Enumerable.Repeat(kind, WeightOf(kind, scene))).ToArray();
 
