@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 
 namespace Gossip.Tests.Discovery.Dns;
 
@@ -20,16 +21,16 @@ internal sealed class FakeDns : IAsyncDisposable
         _reply = reply;
         while (true)
         {
-            _tcp = new TcpListener(IPAddress.Loopback, 0);
-            _tcp.Start();
+            _tcp = new TcpListener(ChooseEndpoint());
             try
             {
+                _tcp.Start();
                 _udp.Bind(_tcp.LocalEndpoint);
                 break;
             }
             catch (SocketException)
             {
-                _tcp.Stop(); // taken for UDP
+                _tcp.Stop(); // taken
             }
         }
 
@@ -48,6 +49,11 @@ internal sealed class FakeDns : IAsyncDisposable
         await ((Task)Task.WhenAll(_loops)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
     }
+
+    /// <summary>Windows asks only port 53, but has all addresses of loopback.</summary>
+    private static IPEndPoint ChooseEndpoint() => OperatingSystem.IsWindows()
+        ? new(new IPAddress([127, 53, .. RandomNumberGenerator.GetBytes(2)]), 53)
+        : new(IPAddress.Loopback, 0);
 
     private async Task ServeUdpAsync()
     {

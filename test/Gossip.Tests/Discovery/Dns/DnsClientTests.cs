@@ -53,24 +53,63 @@ public sealed class DnsClientTests
         Assert.Equal([false, true], server.Asked.Select(asked => asked.OverTcp));
     }
 
-    [Fact]
-    public async Task Forged_replies_before_the_answer_are_ignored()
+    [Theory]
+    [InlineData("an empty datagram")]
+    [InlineData("the query")]
+    [InlineData("another id")]
+    [InlineData("another name")]
+    public async Task Forged_reply_is_not_believed_and_costs_one_query(string forgery)
     {
+        var queries = 0;
         await using var server = new FakeDns((query, _) =>
         {
-            byte[] otherId = [(byte)(query[0] ^ 1), .. query[1..]];
             var lie = DnsBytes.Service(Service, 0, 0, 666, "evil.example");
-            return
-            [
-                [],
-                [1, 2, 3],
-                query,
-                DnsBytes.Reply(otherId, answers: [lie]),
-                DnsBytes.Reply([.. query[..2], .. DnsBytes.Query(0, "other.example", DnsBytes.Srv)[2..]], answers: [lie]),
-                DnsBytes.Reply(query, answers: [DnsBytes.Service(Service, 0, 0, 7001, "one.example")]),
-            ];
+            var answer = DnsBytes.Reply(query, answers: [DnsBytes.Service(Service, 0, 0, 7001, "one.example")]);
+            byte[] forged = forgery switch
+            {
+                "the query" => query,
+                "another id" => DnsBytes.Reply([(byte)(query[0] ^ 1), .. query[1..]], answers: [lie]),
+                "another name" => DnsBytes.Reply([.. query[..2], .. DnsBytes.Query(0, "other.example", DnsBytes.Srv)[2..]], answers: [lie]),
+                _ => [],
+            };
+            return ++queries == 1 ? [forged, answer] : [answer];
         });
         Assert.Equal("one.example", (await Client(TimeProvider.System, server).FindServiceAsync(Service, Token).InTime()).Single().Host);
+    }
+
+    [Fact]
+    public async Task Datagram_of_any_size_gives_all_addresses_or_an_error()
+    {
+        const string Host = "nodes.example";
+        var count = 0;
+        await using var server = new FakeDns((query, _) => [DnsBytes.Reply(query, answers: DnsBytes.Asked(query).Type == DnsBytes.A
+            ? [.. Enumerable.Range(1, count).Select(i => DnsBytes.Record(DnsBytes.Question, DnsBytes.A, 60, [10, 0, 0, (byte)i]))]
+            : [DnsBytes.Address(Host, "2001:db8::1")])]);
+
+        for (count = 1; count <= 60; count++)
+        {
+            var finding = Client(TimeProvider.System, server).FindHostAsync(Host, Token).InTime();
+            if (await Record.ExceptionAsync(() => finding) is not { } error)
+            {
+                Assert.Equal(count + 1, (await finding).Length);
+                continue;
+            }
+
+            Assert.InRange(count, 31, 60);
+            Assert.False(Assert.IsType<LookupException>(error).IsDenial);
+            Assert.Contains("above 512 bytes", error.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Answer_that_is_truncated_over_tcp_too_is_not_used()
+    {
+        await using var server = new FakeDns(
+            (query, _) => [DnsBytes.Reply(query, isCut: true, answers: [DnsBytes.Service(Service, 0, 0, 7001, "one.example")])]);
+
+        var error = await Assert.ThrowsAsync<LookupException>(() => Client(TimeProvider.System, server).FindServiceAsync(Service, Token).InTime());
+
+        Assert.False(error.IsDenial);
     }
 
     [Fact]
@@ -133,7 +172,7 @@ public sealed class DnsClientTests
         }]);
         var client = new DnsClient(() => new DnsSettings { Servers = [server.Endpoint], SearchDomains = ["x", "y"] }, TimeProvider.System, 1);
         Assert.Equal("one.example", (await client.FindServiceAsync("short", Token).InTime()).Single().Host);
-        Assert.Equal(["short.x", "short.y", "middle.example"], server.Asked.Select(asked => asked.Name));
+        Assert.Equal(["short.x", "short.y", "middle.example"], server.Asked.Where(asked => asked.Type == DnsBytes.Srv).Select(asked => asked.Name));
     }
 
     [Fact]
