@@ -1,7 +1,5 @@
 // The program of all tests that start silos as processes: the APPLICATION, and then its own arguments.
-#if !OLDER
 using Gossip.SiloProgram.Shop;
-#endif
 #if !PAST
 using Gossip.SiloProgram.Local;
 using Gossip.SiloProgram.Streams;
@@ -12,9 +10,7 @@ using Gossip.SiloProgram.Values;
 
 await (args[0] switch
 {
-#if !OLDER
     ShopProtocol.Application => ShopProgram.RunAsync(args[1..]),
-#endif
     ValuesProtocol.Application => ValuesProgram.RunAsync(args[1]),
 #if !PAST
     Protocol.Application => TwinProgram.RunAsync(args[1..]),

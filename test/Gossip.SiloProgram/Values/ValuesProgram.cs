@@ -47,10 +47,8 @@ internal static class ValuesProgram
         .ConfigureEndpoints(IPAddress.Loopback, settings.Ports[0], settings.Ports[1])
         .UseGossipClustering(options =>
         {
-#if !IGNORES_CONVERTERS
             options.MessageTypes.DeclareConverterHarmless<Sku>();
             options.MessageTypes.DeclareConverterHarmless<CustomerId>();
-#endif
             options.BindAddress = $"127.0.0.1:{settings.Ports[2]}";
             options.Table = new TableOptions { Founding = TableFounding.Single, DataDirectory = settings.DataDirectory, OperationTimeout = Patience };
         })

@@ -1,7 +1,8 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.IO.Compression;
 using System.Text.Json;
 using Gossip.SiloProgram.Values;
+using Gossip.Tests.Wire;
 using Samples;
 using Xunit;
 using static Gossip.SiloProgram.Values.ValueVerb;
@@ -10,6 +11,7 @@ namespace Gossip.Tests.Compatibility;
 
 /// <summary>
 /// Silos of several versions take turns on one data directory. Seeds draw the types and values that they store. Each wrote other layouts.
+/// The directory that 0.5, 0.6 and 0.12 have left is a stored file, so a seed must always draw the same value.
 /// </summary>
 [Long]
 public sealed class DrawnValueTests : IDisposable
@@ -20,9 +22,8 @@ public sealed class DrawnValueTests : IDisposable
     private const string Of012 = "by 0.12";
     private const string OfRelease = "by the last release";
     private const string OfToday = "today";
+    private const int FirstSeed = 1;
     private const int Seeds = 300;
-
-    private static readonly int FirstSeed = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_FIRST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-values-");
     private readonly int[] _ports = FreePorts.Find(3);
@@ -34,17 +35,12 @@ public sealed class DrawnValueTests : IDisposable
     [FullData(true)]
     public async Task Grains_return_what_each_version_has_stored(bool isHalfFull)
     {
-        var silo05 = await ReleasedSource.BuildAsync("b48185ed", "Gossip.SiloProgram");
-        var silo06 = await ReleasedSource.BuildAsync("5d15f8a9", "Gossip.SiloProgram");
-        var silo012 = await ReleasedSource.BuildAsync("b52b802c", "Gossip.SiloProgram");
         var release = await ReleasedSource.BuildAsync(ReleasedSource.Last, "Gossip.SiloProgram");
         var today = BuiltProgram.OfSilos;
         ValueOrder[] fill = isHalfFull ? [new(FillHalf, "filler")] : [];
         var readAll = Array.ConvertAll([Of05, Of06, Of06Again, Of012, OfRelease, OfToday], static shelf => new ValueOrder(Read, shelf));
 
-        await RunAsync(silo05, [new(Write, Of05)]);
-        var by06 = await RunAsync(silo06, [.. fill, new(Write, Of06), new(Write, Of06Again), new(Read, Of06)]);
-        await RunAsync(silo012, [.. fill, new(Write, Of012)]);
+        var by06 = Unpack(isHalfFull ? "values-half-full.txt" : "values.txt");
         await RunAsync(release, [.. fill, new(Write, OfRelease)]);
         var byToday = await RunAsync(today, [.. fill, new(Write, OfToday), new(WriteAgain, Of06Again), .. readAll]);
         var byRelease = await RunAsync(release, readAll);
@@ -69,7 +65,7 @@ public sealed class DrawnValueTests : IDisposable
 
         faults.AddRange(Compare("today", AsStored(byToday[Of06Again]), Returned(AsStored(by06[Of06])), mayMendFailure: true));
 
-        Assert.True(faults.Count == 0, $"{faults.Count} readings differ. GOSSIP_FIRST_SEED chooses the seeds.\n{string.Join('\n', faults.Take(30))}");
+        Assert.True(faults.Count == 0, $"{faults.Count} readings differ.\n{string.Join('\n', faults.Take(30))}");
     }
 
     private static IEnumerable<ValueReading> AsStored(IEnumerable<ValueReading> readings) =>
@@ -96,14 +92,32 @@ public sealed class DrawnValueTests : IDisposable
         static string Excerpt(string text, int start) => string.Concat(text.Skip(start).Take(80));
     }
 
+    private static ILookup<string, ValueReading> ParseReadings(string lines) => lines.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        .Select(static line => JsonSerializer.Deserialize<ValueReading>(line)!)
+        .ToLookup(static reading => reading.Shelf, StringComparer.Ordinal);
+
+    /// <summary>Fills the data directory, and returns how 0.6 has read its own values.</summary>
+    private ILookup<string, ValueReading> Unpack(string name)
+    {
+        foreach (var line in File.ReadLines(Path.Combine(RepositoryFile.Folder, "test", "Gossip.Tests", "Compatibility", "Released", name)))
+        {
+            var words = line.Split(' ');
+            var file = new FileInfo(Path.Combine(_directory.FullName, words[0]));
+            file.Directory!.Create();
+            using var packed = new BrotliStream(new MemoryStream(Convert.FromBase64String(words[1])), CompressionMode.Decompress);
+            using var unpacked = file.Create();
+            packed.CopyTo(unpacked);
+        }
+
+        return ParseReadings(File.ReadAllText(Path.Combine(_directory.FullName, "readings")));
+    }
+
     private async Task<ILookup<string, ValueReading>> RunAsync(string program, ValueOrder[] orders)
     {
         var arguments = JsonSerializer.Serialize(new ValuesProtocol(_directory.FullName, _ports, FirstSeed, Seeds, orders));
         var start = new ProcessStartInfo("dotnet", [program, ValuesProtocol.Application, arguments]) { Environment = { ["TZ"] = "UTC" } };
         var (exitCode, output, errors) = await TestProcess.RunAsync(start, patience: TimeSpan.FromMinutes(10));
         Assert.True(exitCode == 0, $"{program}: {errors}");
-        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(static line => JsonSerializer.Deserialize<ValueReading>(line)!)
-            .ToLookup(static reading => reading.Shelf, StringComparer.Ordinal);
+        return ParseReadings(output);
     }
 }
