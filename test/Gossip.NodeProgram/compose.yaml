@@ -4,7 +4,7 @@
 #   export GOSSIP_KEY=$(openssl rand -base64 32)
 #   docker compose -f test/Gossip.NodeProgram/compose.yaml up --build --scale node=5
 #
-# Three of at most five nodes create the table, and more nodes can join later. `docker compose ... port --index 1 node 8080` prints the
+# Three nodes create the table, and more nodes can join later. `docker compose ... port --index 1 node 8080` prints the
 # address at which a node serves /status and /health.
 
 services:

@@ -155,7 +155,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     {
         Assert.Contains(
             "Check the library's version",
-            await FindProblemAsync(static options => options.Versions = new ProtocolVersions(200, 201)),
+            await FindProblemAsync(static options => options.Versions = new(200, 201)),
             StringComparison.Ordinal);
     }
 

@@ -93,10 +93,10 @@ public sealed class OperatorTests(ToolCluster cluster) : IClassFixture<ToolClust
     {
         const int heartbeatSize = sizeof(long); // the last field, which the list does not need
 
-        Assert.Equal("Unreadable", SiloEntry.Read(SiloKey, [2, .. SiloRow.AsSpan(1)])!.Status);
+        Assert.Equal("Unreadable", SiloEntry.Read(SiloKey, (byte[])[2, .. SiloRow.AsSpan(1)])!.Status);
         for (var length = 0; length < SiloRow.Length - heartbeatSize; length++)
         {
-            Assert.Equal(length < 2 + SiloKey.Length ? null : "Unreadable", SiloEntry.Read(SiloKey, SiloRow.AsSpan(0, length))?.Status);
+            Assert.Equal(length < 2 + SiloKey.Length ? null : "Unreadable", SiloEntry.Read(SiloKey, SiloRow.AsMemory(0, length))?.Status);
         }
     }
 }

@@ -76,9 +76,8 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         var explanation = explain ? node.ExplainAsync(member.Id, cancellationToken) : Task.FromResult<Explanation?>(null);
         await Task.WhenAll(activity, explanation).ConfigureAwait(false);
 
-        // The first line of an explanation only describes the member. Each other line is one piece of evidence.
-        var reasons = (await explanation.ConfigureAwait(false))?.ToString().Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return DashboardMember.Of(member, await activity.ConfigureAwait(false), reasons?[1..] ?? []);
+        var reasons = (await explanation.ConfigureAwait(false))?.DescribeEvidence() ?? [];
+        return DashboardMember.Of(member, await activity.ConfigureAwait(false), [.. reasons]);
     }
 
     private static async Task<TableStatus?> ReadStatusAsync(GossipNode node, CancellationToken cancellationToken)

@@ -26,15 +26,10 @@ internal static class Sdk
     /// <exception cref="SiloClusterException">The command has failed.</exception>
     public static async Task<string> RunAsync(ProcessStartInfo start, CancellationToken cancellationToken)
     {
-        using var process = Process.Start(start)!;
-        using var killing = cancellationToken.Register(() => process.Kill(entireProcessTree: true));
-        var texts = await Task.WhenAll(
-            process.StandardOutput.ReadToEndAsync(CancellationToken.None),
-            process.StandardError.ReadToEndAsync(CancellationToken.None)).ConfigureAwait(false);
-        await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        var run = await Process.RunAndCaptureTextAsync(start, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        return process.ExitCode == 0
-            ? texts[0]
-            : throw new SiloClusterException($"`dotnet {start.ArgumentList[0]}` failed for {start.ArgumentList[1]}:\n{string.Concat(texts)}");
+        return run.ExitStatus.ExitCode == 0
+            ? run.StandardOutput
+            : throw new SiloClusterException($"`dotnet {start.ArgumentList[0]}` failed for {start.ArgumentList[1]}:\n{run.StandardOutput}{run.StandardError}");
     }
 }

@@ -22,4 +22,7 @@ internal static class ExitCode
 internal sealed class ToolException(int exitCode, string message) : Exception(message)
 {
     public int ExitCode => exitCode;
+
+    /// <summary>The part of the message that says why, for a command that tries again. Null if the whole message says that.</summary>
+    public string? Cause { get; init; }
 }

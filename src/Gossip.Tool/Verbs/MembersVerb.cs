@@ -52,7 +52,6 @@ internal static class MembersVerb
         new("STATE", static member => member.State.ToString()),
         new("TAGS", MemberHelpers.Tags),
         new("VERSION", static member => member.ApplicationVersion),
-        new("PROTOCOL", static member => member.Protocol.ToString()),
         new("METADATA", MemberHelpers.Metadata),
     ];
 }

@@ -72,7 +72,7 @@ internal sealed partial record AgreementNotice
     [Field(11)]
     public int Expect { get; init; }
 
-    /// <summary>The largest number of nodes that may take part in the bootstrap. It equals <see cref="Expect"/>, and the last release compares it.</summary>
+    /// <summary>Only the last release reads this, and compares it with its <see cref="Expect"/>.</summary>
     [Field(12)]
     public int ExpectOf { get; init; }
 

@@ -13,7 +13,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
     {
         if (state.IsLarge)
         {
-            throw new InvalidOperationException("A large state is encoded only in pieces. Older library versions would read it whole, and apply other limits.");
+            throw new InvalidOperationException("A large state is encoded only in pieces. The whole form is that of a small store, which has other limits.");
         }
 
         var log = state.Store.Log.ForEncoding(CoordinationLimits.MaxBytes - state.Bytes, state.Store);

@@ -11,8 +11,6 @@ internal sealed class EngineContext
     private const int NewcomerIntervals = 8;
 
     private Instant _newcomerUntil = Instant.LongAgo;
-    private Instant _hostVersionsUntil = Instant.LongAgo;
-    private ProtocolVersions _hostVersions;
 
     public EngineContext(EngineOptions options, Outbox outbox)
     {
@@ -45,41 +43,6 @@ internal sealed class EngineContext
     public TableGuard Guard { get; }
 
     public Member Self => Table.Local;
-
-    /// <summary>
-    /// The protocol version that this node writes: the highest version that all members can read. If the members have no version in common, it is a version
-    /// that at least this node can read.
-    /// </summary>
-    public byte Version => Math.Max(Options.Versions.Min, Versions.Max);
-
-    /// <summary>
-    /// The protocol versions that all present members (alive, suspected or leaving) can read. Shortly after a join, <see cref="NarrowVersions"/> may narrow the
-    /// range further.
-    /// </summary>
-    public ProtocolVersions Versions => Now.Time < _hostVersionsUntil ? Table.CommonVersions.Intersect(_hostVersions) : Table.CommonVersions;
-
-    /// <summary>The protocol version of the packet that was accepted last. A reply to an unknown sender uses this version.</summary>
-    public byte LastReceivedVersion { get; set; }
-
-    /// <summary>
-    /// Gets the protocol version to use for one member. <see cref="Version"/> ignores dead members, but a dead member must still understand the ping that
-    /// checks whether it is back.
-    /// </summary>
-    public byte VersionFor(Member member)
-    {
-        var version = Math.Clamp(Version, member.Versions.Min, member.Versions.Max);
-        return Options.Versions.Contains(version) ? version : Version;
-    }
-
-    /// <summary>
-    /// Narrows <see cref="Versions"/> for a short time to the range reported by the host, the node that accepted this node's join. That range covers members
-    /// that this node does not know yet, but that may already contact it.
-    /// </summary>
-    public void NarrowVersions(ProtocolVersions hostVersions)
-    {
-        _hostVersions = Now.Time < _hostVersionsUntil ? _hostVersions.Intersect(hostVersions) : hostVersions;
-        _hostVersionsUntil = Now.Time + (Timing.GossipInterval * NewcomerIntervals);
-    }
 
     /// <summary>
     /// Whether this node has just joined. A newcomer does not spread what it learns in view exchanges, because the other members already know it.

@@ -25,7 +25,7 @@ internal sealed record EngineOptions
     /// <summary>Whether the node uses the cluster without being a member. See <see cref="ClientContact"/>.</summary>
     public bool IsClient => (Traits & MemberTraits.Client) != MemberTraits.None;
 
-    /// <summary>The protocol versions that the node can read. Tests set other ranges to simulate upgrades.</summary>
+    /// <summary>The protocol versions that the node names at a join. Tests set those of a later release.</summary>
     public ProtocolVersions Versions { get; init; } = ProtocolVersions.Supported;
 
     public NodeFeatures Features { get; init; }

@@ -28,7 +28,6 @@ internal sealed class GossipEngine
     private readonly PacketHandler _packets;
     private readonly IEnginePart[] _parts; // in the order of their ticks
     private bool _isAnnouncingLeave;
-    private byte _version;
     private Instant _nextSendFailurePenalty = Instant.LongAgo;
 
     public GossipEngine(EngineOptions options, Outbox outbox)
@@ -66,9 +65,7 @@ internal sealed class GossipEngine
         _rules.Revived = CatchUpWith;
         var self = _context.Table.TryAdd(options.Self, options.Endpoint, out _)!;
         self.Traits = options.Traits;
-        self.Versions = options.Versions;
         self.Features = options.Features;
-        _version = options.Versions.Max;
     }
 
     public EngineOptions Options => _context.Options;
@@ -76,9 +73,6 @@ internal sealed class GossipEngine
     public MemberTable Table => _context.Table;
 
     public Verdicts Verdicts { get; }
-
-    /// <summary>The protocol version that the node currently writes.</summary>
-    public byte Version => _context.Version;
 
     public int AwarenessScore => _context.Awareness.Score;
 
@@ -147,14 +141,6 @@ internal sealed class GossipEngine
         foreach (var part in _parts)
         {
             part.OnTick();
-        }
-
-        if (_context.Version != _version)
-        {
-            // The protocol version can change although no member has changed. After a join, the version range that the accepting node reported applies for a
-            // short time, and then expires.
-            _version = _context.Version;
-            _context.Outbox.ViewChanged = true;
         }
     }
 

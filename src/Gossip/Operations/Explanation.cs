@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Text;
 
 namespace Gossip;
 
@@ -30,18 +29,14 @@ public sealed record Explanation(
 {
     /// <summary>Formats the explanation as human-readable text.</summary>
     /// <returns>The member and its state, and then one line for each observation.</returns>
-    public override string ToString()
-    {
-        var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $"{Member} since {Since:HH:mm:ss.fff}");
-        foreach (var item in Evidence)
-        {
-            var witness = item.Witness == Member.Id ? "the member itself" : item.Witness.DisplayName;
-            text.AppendLine().Append(CultureInfo.InvariantCulture, $"  {item.Time:HH:mm:ss.fff} {Describe(item.Kind)} ({witness})");
-        }
+    public override string ToString() =>
+        string.Join($"{Environment.NewLine}  ", [string.Create(CultureInfo.InvariantCulture, $"{Member} since {Since:HH:mm:ss.fff}"), .. DescribeEvidence()]);
 
-        return text.ToString();
-    }
+    /// <summary>Gets one line for each piece of evidence.</summary>
+    internal IEnumerable<string> DescribeEvidence() =>
+        from item in Evidence
+        let witness = item.Witness == Member.Id ? "the member itself" : item.Witness.DisplayName
+        select string.Create(CultureInfo.InvariantCulture, $"{item.Time:HH:mm:ss.fff} {Describe(item.Kind)} ({witness})");
 
     private static string Describe(EvidenceKind kind) => kind switch
     {

@@ -90,7 +90,7 @@ internal static class TableStatusReport
 
         if (engine.Configuration is not { Acceptors: var voters })
         {
-            return peers.Count + 1 < setup.Bootstrap.MaxNodes && peers.Values.All(static peer => peer.Notice is { HistoryId.IsNone: true });
+            return peers.Count + 1 < setup.Bootstrap.InitialNodes && peers.Values.All(static peer => peer.Notice is { HistoryId.IsNone: true });
         }
 
         if (!voters.Any(IsUnknown))

@@ -35,8 +35,7 @@ internal static class VoterRemoval
                 {
                     throw host.Role.CreateUnavailableException(
                         $"Node {node.DisplayName} was still a voter of the {host.Role.Name} after {timeout}. It may have returned, "
-                        + "the other voters may be unavailable, or they may run an older version of the library. "
-                        + "Check the status of the voters, and try again.",
+                        + "or the other voters may be unavailable. Check the status of the voters, and try again.",
                         true);
                 }
 

@@ -17,15 +17,12 @@ internal sealed class NodeIdentity
     private const ulong MaxGenerationJitter = 1UL << 30;
 
     private StrongBox<NodeInstance> _instance = new();
-    private volatile byte _version;
 
-    public NodeIdentity(NodeId id, NodeEndpoint advertised, ulong clusterHash, ProtocolVersions versions, DateTimeOffset now)
+    public NodeIdentity(NodeId id, NodeEndpoint advertised, ulong clusterHash, DateTimeOffset now)
     {
         Instance = new NodeInstance(id, HybridTimestamp.ToMicros(now));
         Endpoint = advertised;
         ClusterHash = clusterHash;
-        Versions = versions;
-        _version = versions.Max;
     }
 
     /// <summary>The id and the current generation. The field is boxed, because the struct is too large for an atomic write.</summary>
@@ -42,18 +39,8 @@ internal sealed class NodeIdentity
 
     public ulong ClusterHash { get; }
 
-    /// <summary>The protocol versions that the node reads.</summary>
-    public ProtocolVersions Versions { get; }
-
-    /// <summary>The protocol version that the node writes. The membership engine sets it.</summary>
-    public byte Version
-    {
-        get => _version;
-        set => _version = value;
-    }
-
     /// <inheritdoc cref="INodeContext.Header"/>
-    public PacketHeader Header() => new(Version, PacketKind.Data, KeyId: 0, ClusterHash, Instance);
+    public PacketHeader Header() => new(PacketHeader.CurrentVersion, PacketKind.Data, KeyId: 0, ClusterHash, Instance);
 
     /// <summary>
     /// Starts a new generation above all known ones. An earlier run may have used a higher generation that no node has reported. A random amount is therefore

@@ -142,7 +142,7 @@ internal sealed class PacketSwitch(
         connection.Peer.IsNone && IsReadable(header) && views.Current.Find(header.Sender.Id) is null;
 
     private bool IsReadable(in PacketHeader header) =>
-        header.ClusterHash == identity.ClusterHash && header.KeyId == 0 && identity.Versions.Contains(header.Version);
+        header.ClusterHash == identity.ClusterHash && header.KeyId == 0 && header.Version == PacketHeader.CurrentVersion;
 
     /// <summary>Gives a connection whose peer is still unknown to the member that sent a packet on it. Frames to that member then use the connection.</summary>
     private void Bind(in PacketHeader header, ITransportConnection connection)

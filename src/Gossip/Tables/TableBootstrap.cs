@@ -21,7 +21,7 @@ internal static class TableBootstrap
             {
                 Seeds = [.. seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed)) is { } endpoint ? endpoint.ToString() : seed)],
             },
-            TableFounding.Seeds when table.InitialNodes > 0 => new BootstrapPlan(BootstrapMode.Expected, [], table.InitialNodes, table.InitialNodes),
+            TableFounding.Seeds when table.InitialNodes > 0 => new BootstrapPlan(BootstrapMode.Expected, [], table.InitialNodes),
             TableFounding.Seeds =>
                 CreatePlanFromSeeds([.. seeds.Select(seed => EndpointOf(GossipAddress.Parse(seed))!.Value)], advertised, table.Votes),
             _ => BootstrapPlan.Never,

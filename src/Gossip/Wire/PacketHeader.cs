@@ -52,7 +52,6 @@ internal readonly record struct PacketHeader(byte Version, PacketKind Kind, byte
     public const int Size = 36;
     public const byte Magic = 0x67; // 'g'
     public const byte CurrentVersion = 1;
-    public const byte MinVersion = 1;
 
     public const int VersionOffset = 1;
     private const int KindOffset = 2;

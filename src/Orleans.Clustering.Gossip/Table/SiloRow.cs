@@ -1,6 +1,6 @@
 using System.Text;
-using System.Text.RegularExpressions;
 using Gossip;
+using Gossip.Tables;
 
 namespace Orleans.Clustering.Gossip;
 
@@ -12,7 +12,7 @@ namespace Orleans.Clustering.Gossip;
 /// A later version can add fields in two places, and an update of the row keeps both. Bytes after the last field are skipped.
 /// A suffix of the host name is kept as text, which Orleans only displays.
 /// </remarks>
-internal static partial class SiloRow
+internal static class SiloRow
 {
     private const byte Version = 1;
     private const int NullListCount = -1;
@@ -25,15 +25,8 @@ internal static partial class SiloRow
     /// <summary>Gets the key of a silo's row: its address with its generation, so that a restarted silo has its own row.</summary>
     public static string KeyOf(SiloAddress silo) => silo.ToParsableString();
 
-    /// <summary>
-    /// Whether a row describes a silo. Other rows belong to the application. A silo's key is its address, and its value repeats that key after the number of
-    /// the format. Later formats must keep this, so that their rows are reported as unreadable instead of being overlooked.
-    /// </summary>
-    public static bool IsSilo(TableRow row)
-    {
-        var repeatsKey = row.Value.Span is [_, var length, .. var rest] && length <= rest.Length && Ascii.Equals(rest[..length], row.Key);
-        return repeatsKey && Address.IsMatch(row.Key) && row.Key != ClusterIdRow.Key;
-    }
+    /// <inheritdoc cref="LibraryRows.IsSilo"/>
+    public static bool IsSilo(TableRow row) => LibraryRows.IsSilo(row.Key, row.Value.Span);
 
     public static byte[] Write(MembershipEntry entry)
     {
@@ -105,10 +98,6 @@ internal static partial class SiloRow
                 "A silo's row in the membership table is damaged. Check whether the application or another program writes to the rows of silos.", e);
         }
     }
-
-    /// <summary>Matches an IP address, a port and a generation. Orleans writes IPv6 addresses without brackets.</summary>
-    [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
-    private static partial Regex Address { get; }
 
     private static List<Tuple<SiloAddress, DateTime>>? ReadSuspicions(BinaryReader reader)
     {

@@ -1,4 +1,5 @@
 using Gossip;
+using Gossip.Agreement;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;
@@ -122,13 +123,7 @@ internal sealed partial class UnrecordedStops(GossipNode node, string? dataDirec
 
     private static void WritePrivately(string file, byte[] bytes)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        using var stream = new FileStream(file, options);
+        using var stream = PrivateFiles.Open(file, FileMode.Create, FileAccess.Write, FileShare.Read);
         stream.Write(bytes);
     }
 

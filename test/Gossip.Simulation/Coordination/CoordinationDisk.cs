@@ -32,4 +32,6 @@ internal sealed class CoordinationDisk(CoordinationWorld world, EngineHost host)
             world.InterruptedWrites.Add(Interrupt(Count - Durable, world.Random));
         }
     }
+
+    protected override bool CanEncode(AcceptorRecord record) => !LargeRecord.IsNeededFor(record);
 }

@@ -37,6 +37,10 @@ internal abstract class StateBug : CoordinationBug
 
         public long Height => inner.Height;
 
+        public bool IsLarge => inner.IsLarge;
+
+        public int HistoryCapacity => inner.HistoryCapacity;
+
         public IRegisterState Apply(ReadOnlySpan<byte> change, out ReadOnlyMemory<byte> result)
         {
             var after = bug.Apply(inner, (CoordinationState)inner.Apply(change, out result));
@@ -44,6 +48,12 @@ internal abstract class StateBug : CoordinationBug
         }
 
         public ReadOnlyMemory<byte> Save() => inner.Save();
+
+        public IEnumerable<byte[]> PiecesSince(IRegisterState basis) => inner.PiecesSince(((StateDecorator)basis).Inner);
+
+        public IRegisterState? WithPiece(ReadOnlySpan<byte> piece) => inner.WithPiece(piece) is CoordinationState next ? new StateDecorator(bug, next) : null;
+
+        public IRegisterState CreateSuccessor(long above) => new StateDecorator(bug, bug.Succeed(inner, (CoordinationState)inner.CreateSuccessor(above)));
 
         public ReadOnlyMemory<byte> CreateSuccessorChange(long above) => OperationFormat.TryRead(inner.CreateSuccessorChange(above).Span, out var restore)
             ? OperationFormat.Encode(new RestoreState(bug.Succeed(inner, ((RestoreState)restore).State)))

@@ -18,9 +18,6 @@ internal sealed class SimNode(int index, NodeId id, Outbox outbox)
     /// <summary>The hash of the node's cluster name.</summary>
     public ulong Cluster { get; set; } = SimWorld.ClusterHash;
 
-    /// <summary>The protocol versions that the next process of the node reads.</summary>
-    public ProtocolVersions Versions { get; set; } = ProtocolVersions.Supported;
-
     /// <summary>Whether the scenario disturbs this node. Errors by it and about it are then no violations.</summary>
     public bool IsSick { get; set; }
 
@@ -124,7 +121,6 @@ internal sealed class SimNode(int index, NodeId id, Outbox outbox)
                 Self = new NodeInstance(Id, Generation),
                 Endpoint = Endpoint,
                 ClusterHash = Cluster,
-                Versions = Versions,
                 Timing = world.Setup.Timing,
                 RandomSeed = world.Random.NextUInt64(),
                 MaxDatagramSize = world.Setup.MaxDatagramSize,

@@ -94,7 +94,7 @@ public sealed class ScalingTests
         Leave(0);
         foreach (var node in new[] { 0, 1, 2 })
         {
-            _cluster.Start(node, Expected(3, 3), isDurable: true);
+            _cluster.Start(node, Expected(3), isDurable: true);
             _cluster.Meet(node, afterSeconds: 1);
         }
 
@@ -182,7 +182,7 @@ public sealed class ScalingTests
     {
         foreach (var node in nodes)
         {
-            _cluster.Start(node, Expected(3, 3), isDurable);
+            _cluster.Start(node, Expected(3), isDurable);
         }
 
         _cluster.Run(10);

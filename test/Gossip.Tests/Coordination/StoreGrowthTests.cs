@@ -2,40 +2,34 @@ using System.Diagnostics.Metrics;
 using Gossip.Coordination;
 using Gossip.Hosting;
 using Gossip.Testing;
-using Gossip.Tests.Security;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;
 
-/// <summary>
-/// The step to a large store and the reports of its usage, on whole nodes in virtual time. An outdated node here only announces fewer features.
-/// </summary>
+/// <summary>The limits of the store and the reports of its usage, on whole nodes in virtual time.</summary>
 [Virtual]
 public sealed class StoreGrowthTests
 {
     private const int MiB = 1024 * 1024;
     private const int Small = CoordinationLimits.SmallValueBytes;
-    private const string Enlarged = "limits are now 1 MiB per value";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Store_grows_only_when_a_write_needs_it()
+    public async Task New_store_is_large_after_its_first_write()
     {
-        using var log = new LogLines();
-        await using var cluster = await MemoryNodes.StartAsync(["a"], null, log, Token);
+        await using var cluster = await MemoryNodes.StartAsync("a");
 
-        await WriteAsync(cluster, "a", "small", Small, count: 43);
-        var usage = await UsageAsync(cluster, "a", static _ => true);
-        Assert.Equal((false, "", 0), (usage.IsLarge, usage.Warning, log.Count(Enlarged)));
-
-        await WriteAsync(cluster, "a", "more", Small, count: 2);
-        await WriteAsync(cluster, "a", "large", MiB);
+        await WriteAsync(cluster, "a", "small", size: 1);
         Assert.True((await UsageAsync(cluster, "a", static _ => true)).IsLarge);
+
+        await WriteAsync(cluster, "a", "large", MiB);
         Assert.Equal(MiB, (await cluster.RunAsync(cluster["a"].Store.GetAsync("large0", Token), Token))!.Value.Size);
-        Assert.Equal(1, log.Count(Enlarged));
     }
+
+    [Fact]
+    public void Each_write_spares_the_entries_of_the_application() => Assert.True(new StoreTransaction().Delete("key").Build().SparesOwnEntries);
 
     [Fact]
     public async Task Own_entries_in_the_prefix_of_the_cache_outgrow_it_on_all_voters()
@@ -68,7 +62,7 @@ public sealed class StoreGrowthTests
     }
 
     [Fact]
-    public async Task Lock_that_meets_a_full_store_makes_it_large()
+    public async Task Locks_have_room_beside_megabytes_of_entries()
     {
         await using var cluster = await MemoryNodes.StartAsync("a");
         await WriteAsync(cluster, "a", "small", Small, count: 43);

@@ -106,16 +106,16 @@ public sealed class RefusedNodeTests
             _ => { },
             options => options.Versions = new(2, 3),
             JoinFailure.VersionMismatch,
-            "reads 2 to 3, but the other cluster reads 1",
-            "reads 1, but the other cluster reads 2 to 3"
+            "reads 2 to 3, but the other one reads 1",
+            "reads 1, but the other one reads 2 to 3"
         },
         {
             "an earlier protocol",
             options => options.Versions = new(2, 3),
             _ => { },
             JoinFailure.VersionMismatch,
-            "reads 1, but the other cluster reads 2 to 3",
-            "reads 2 to 3, but the other cluster reads 1"
+            "reads 1, but the other one reads 2 to 3",
+            "reads 2 to 3, but the other one reads 1"
         },
         {
             "an application version that the host does not accept",

@@ -75,7 +75,7 @@ public sealed class LoopbackAllocationTests
                 TimeProvider.System);
             var options = TestNodes.Options(name, name) with { Endpoint = Meter.LocalEndpoint, Timing = Timing, MaxDatagramSize = 1300 };
             _pump = new Pump(_transport, options, TimeProvider.System);
-            var identity = new NodeIdentity(options.Self.Id, options.Endpoint, options.ClusterHash, options.Versions, DateTimeOffset.UtcNow);
+            var identity = new NodeIdentity(options.Self.Id, options.Endpoint, options.ClusterHash, DateTimeOffset.UtcNow);
             var report = new RuntimeReport(new PendingJoins(), identity, options.MaxMembers, TimeProvider.System, NullLogger.Instance);
             _pump.Start();
             _transport.Start(new PacketSwitch(_pump, _transport, identity, new Feed<ClusterView>(ClusterView.Empty), report, []));

@@ -37,9 +37,6 @@ public sealed class RegressionTests
     [Fact]
     public void Health_score_recovers_after_the_last_troubled_probe_fails() => AssertHolds("sick-sender", 758);
 
-    [Fact]
-    public void Answer_on_a_new_stream_uses_a_version_that_its_reader_reads() => AssertHolds("rolling-upgrade", 476);
-
     private static RunResult AssertHolds(string scenario, ulong seed)
     {
         var result = ScenarioRun.Play(Scenario.All[scenario](), seed);

@@ -42,9 +42,9 @@ public class DeclaredFormatTests
     /// </summary>
     [Theory]
     [InlineData("Probe", "6e9f6e2bc1e2")]
-    [InlineData("Member", "6fbde5114ab8")]
+    [InlineData("Member", "b9d54c820b56")]
     [InlineData("SyncEntry", "6dbb47346384")]
-    [InlineData("JoinReply", "46a600435eaa")]
+    [InlineData("JoinReply", "e5190c2808f5")]
     [InlineData("BroadcastRange", "ca925f2f3614")]
     [InlineData("Interests", "162f03cc5d54")]
     [InlineData("KeyReport", "b282958e0047")]

@@ -1,10 +1,12 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Gossip.Tool;
 
 /// <summary>A job object. Windows kills its processes when the tool's handle closes.</summary>
+[SupportedOSPlatform("windows")]
 internal sealed class WindowsJob : Job
 {
     // JOBOBJECT_EXTENDED_LIMIT_INFORMATION
@@ -23,14 +25,18 @@ internal sealed class WindowsJob : Job
             start.Environment[name] = value;
         }
 
+        start.StartSuspended = true; // otherwise it could start a child before the job has it
         try
         {
             _process = SetLimits(KillOnClose | AllowBreakaway) ? Process.Start(start)! : throw new Win32Exception();
-            if (Win32.AssignProcessToJobObject(_job, _process.Handle) == 0 && Marshal.GetLastPInvokeError() is var error && !_process.HasExited)
+            if (Win32.AssignProcessToJobObject(_job, _process.Handle) == 0)
             {
-                _process.Kill(entireProcessTree: true);
-                throw new Win32Exception(error);
+                var error = new Win32Exception();
+                _process.Kill();
+                throw error;
             }
+
+            _process.SafeHandle.Resume();
         }
         catch (Win32Exception)
         {

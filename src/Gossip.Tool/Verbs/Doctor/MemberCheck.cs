@@ -129,13 +129,5 @@ internal static class MemberCheck
         {
             yield return new(subject, Verdict.Note, $"Its ApplicationVersion is '{member.ApplicationVersion}', but here it is '{options.ApplicationVersion}'.");
         }
-
-        if (member.Protocol.Min > ProtocolVersions.Supported.Max || member.Protocol.Max < ProtocolVersions.Supported.Min)
-        {
-            yield return new(
-                subject,
-                Verdict.Problem,
-                $"It supports protocol version {member.Protocol}, but this tool supports {ProtocolVersions.Supported}. Upgrade whichever is older.");
-        }
     }
 }

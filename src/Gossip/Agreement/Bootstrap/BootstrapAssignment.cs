@@ -39,7 +39,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
 
     /// <summary>Describes the missing nodes.</summary>
     public string MissingDescription => _isByNumber
-        ? string.Create(CultureInfo.InvariantCulture, $"{list.Entries.Length - _present.Count} of at most {list.Entries.Length} nodes")
+        ? string.Create(CultureInfo.InvariantCulture, $"{list.Entries.Length - _present.Count} of {list.Entries.Length} nodes")
         : string.Join(", ", list.Entries.Where((_, index) => !_present.ContainsKey(index)));
 
     public bool IsComplete => _present.Count == list.Entries.Length;
@@ -91,12 +91,11 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
     }
 
     /// <summary>
-    /// Whether a node counts towards the limit on bootstrap nodes when a successor is being created. Every bootstrap node with the same <c>Expect</c> and
-    /// <c>ExpectOf</c> counts, even if it is disconnected, unless it has left and had no data directory.
+    /// Whether a node counts towards the limit on bootstrap nodes when a successor is being created. Every bootstrap node with the same <c>Expect</c>
+    /// counts, even if it is disconnected, unless it has left and had no data directory.
     /// </summary>
     private bool CountsForSuccessor(AgreementPeer peer) => peer is { HasLeftWithoutStorage: false, Notice: { BootstrapIndex: >= 0 } notice }
-        && notice.Expect == setup.Bootstrap.Expected
-        && notice.ExpectOf == setup.Bootstrap.MaxNodes;
+        && notice.Expect == setup.Bootstrap.Expected;
 
     /// <summary>Resolves conflicts in which several present acceptors share a slot. One acceptor keeps the slot, and the others lose it.</summary>
     private void ResolveConflicts(List<AcceptorId> present)

@@ -50,9 +50,9 @@ internal sealed class BootstrapList
         new(cluster, bootstrapNodes.Select(node => node.ToString()), parent);
 
     /// <summary>Creates a list for which only the number of nodes is configured. Different numbers give a list with a different identity.</summary>
-    public static BootstrapList ForNodeCount(string cluster, int expected, int maxNodes, Guid parent = default) => new(
-        string.Create(CultureInfo.InvariantCulture, $"{cluster}\0{expected} of {maxNodes}"),
-        Enumerable.Range(1, maxNodes).Select(number => string.Create(CultureInfo.InvariantCulture, $"#{number}")),
+    public static BootstrapList ForNodeCount(string cluster, int count, Guid parent = default) => new(
+        string.Create(CultureInfo.InvariantCulture, $"{cluster}\0{count} of {count}"), // stored votes have the hash of this text
+        Enumerable.Range(1, count).Select(number => string.Create(CultureInfo.InvariantCulture, $"#{number}")),
         parent);
 
     public AcceptorId VoterAt(int index) => _voters[index];

@@ -6,11 +6,13 @@ namespace Gossip.Agreement;
 /// <summary>A node's bootstrap mode, with the settings that this mode needs.</summary>
 /// <param name="Mode">The mode.</param>
 /// <param name="Nodes">The addresses of the bootstrap nodes, if the seeds name them.</param>
-/// <param name="Expected">The number of nodes that must be present, for <see cref="BootstrapMode.Expected"/>.</param>
-/// <param name="MaxNodes">The maximum number of nodes that may take part, for <see cref="BootstrapMode.Expected"/>.</param>
-internal sealed record BootstrapPlan(BootstrapMode Mode, ImmutableArray<NodeEndpoint> Nodes, int Expected = 0, int MaxNodes = 0)
+/// <param name="InitialNodes">The configured number of nodes with which the cluster begins, or 0.</param>
+internal sealed record BootstrapPlan(BootstrapMode Mode, ImmutableArray<NodeEndpoint> Nodes, int InitialNodes = 0)
 {
     public static BootstrapPlan Never { get; } = new(BootstrapMode.Never, []);
+
+    /// <summary>The number of nodes that must all agree, if they are only counted. Otherwise 0.</summary>
+    public int Expected => Mode.Quorum == BootstrapQuorum.Counted ? InitialNodes : 0;
 
     /// <summary>For <see cref="BootstrapMode.Alone"/>: addresses or names of nodes that may know a register, and are therefore asked first.</summary>
     public ImmutableArray<string> Seeds { get; init; } = [];
@@ -18,7 +20,7 @@ internal sealed record BootstrapPlan(BootstrapMode Mode, ImmutableArray<NodeEndp
     /// <summary>For <see cref="LossProof.FreePort"/>: the interface on which the node itself has bound its advertised address. Otherwise null.</summary>
     public ILoopback? Loopback { get; init; }
 
-    /// <summary>For <see cref="BootstrapMode.Platform"/>: gets the list of all nodes. A first register needs <see cref="MaxNodes"/> on it.</summary>
+    /// <summary>For <see cref="BootstrapMode.Platform"/>: gets the list of all nodes. A first register needs <see cref="InitialNodes"/> on it.</summary>
     public Func<NodeList> ReadList { get; init; } = static () => new();
 
     /// <summary>Whether the first voters are the other members. A tool's node is about to end, so it must never have the only copy.</summary>

@@ -63,8 +63,7 @@ internal sealed class BootstrapVote
     public AcceptorId OwnVoterId => Quorum == BootstrapQuorum.Counted ? _setup.Acceptor : List!.VoterAt(_assignment!.OwnIndex);
 
     /// <summary>The number of bootstrap nodes that must be present and agree.</summary>
-    public int RequiredCount =>
-        Quorum == BootstrapQuorum.AllAddresses ? List!.Entries.Length : Math.Max(List!.Configuration.Majority, _setup.Bootstrap.Expected);
+    public int RequiredCount => Quorum == BootstrapQuorum.MostAddresses ? List!.Configuration.Majority : List!.Entries.Length;
 
     private BootstrapQuorum Quorum => _setup.Bootstrap.Mode.Quorum;
 
@@ -75,7 +74,7 @@ internal sealed class BootstrapVote
     {
         BootstrapQuorum.None => null,
         BootstrapQuorum.Self => new BootstrapList(setup.Cluster, [setup.Bootstrap.SlotName ?? $"{setup.Acceptor.Node}"], parent),
-        BootstrapQuorum.Counted => BootstrapList.ForNodeCount(setup.Cluster, setup.Bootstrap.Expected, setup.Bootstrap.MaxNodes, parent),
+        BootstrapQuorum.Counted => BootstrapList.ForNodeCount(setup.Cluster, setup.Bootstrap.InitialNodes, parent),
         _ => BootstrapList.Of(setup.Cluster, setup.Bootstrap.Nodes, parent),
     };
 

@@ -42,7 +42,7 @@ internal sealed class ChangeSender(
         pending.RetryAt = now + timeout + random.NextDuration(timeout.DividedBy(2));
 
         // A second copy would only wait behind the first. A heartbeat shows if the first was lost.
-        var isUnderWay = pending.HasCopyAt(pending.Target) && network?.AnswersHeartbeats(pending.Target) == true;
+        var isUnderWay = pending.HasCopyAt(pending.Target) && network?.IsPresent(pending.Target) == true;
         if (!isUnderWay || pending.IsUrgent)
         {
             SendCopy(now, pending, target, takeOver);

@@ -1,16 +1,9 @@
-using Gossip.Primitives;
-
 namespace Gossip.Agreement;
 
 /// <summary>The latest chosen value that a client keeps, so that it gets later values as deltas. Pure (no I/O or clocks).</summary>
-/// <param name="own">
-/// The node's acceptor, if reads ask <see cref="Questions"/>. The client then keeps a value only on a standby, and for a while after a voter has sent one.
-/// </param>
+/// <param name="own">The node's acceptor, if reads ask <see cref="Questions"/>. The client then keeps a value only on a standby.</param>
 internal sealed class KnownValue(Acceptor? own)
 {
-    /// <summary>How long a value is kept that a voter sent in place of answers. Such a voter has an older version, and would send it whole again.</summary>
-    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(1);
-
     public RegisterValue? Value { get; private set; }
 
     /// <summary>The ballot in which <see cref="Value"/> was chosen.</summary>
@@ -19,28 +12,9 @@ internal sealed class KnownValue(Acceptor? own)
     /// <summary>The greatest height that an answer has named. A successor must start above it, even if this node has no value.</summary>
     public long Height { get; private set; }
 
-    /// <summary>The time at which <see cref="Expire"/> is due.</summary>
-    public Instant KeptUntil { get; private set; } = Instant.Never;
-
     public void OnHeight(long height) => Height = Math.Max(Height, height);
 
-    public void Set(Instant now, RegisterValue value, Ballot ballot, bool wasSent)
-    {
-        Value = value;
-        Ballot = ballot;
-        if (wasSent && own is not null)
-        {
-            KeptUntil = now + Retention;
-        }
-    }
-
-    public void Expire(Instant now)
-    {
-        if (KeptUntil <= now)
-        {
-            KeptUntil = Instant.Never;
-        }
-    }
+    public void Set(RegisterValue value, Ballot ballot) => (Value, Ballot) = (value, ballot);
 
     /// <summary>Drops a value that is not needed, and replaces one that the acceptor has too, so that the node does not hold the state twice.</summary>
     public void Trim(RegisterId register, bool isStandby)
@@ -50,7 +24,7 @@ internal sealed class KnownValue(Acceptor? own)
             return;
         }
 
-        if (!isStandby && KeptUntil == Instant.Never)
+        if (!isStandby)
         {
             Value = null;
         }
@@ -58,7 +32,7 @@ internal sealed class KnownValue(Acceptor? own)
         {
             Value = held;
         }
-        else if (isStandby && own.Register == register && IsBehind(own))
+        else if (own.Register == register && IsBehind(own))
         {
             // A standby copies only chosen values, so its acceptor's value is chosen.
             Value = own.Value;

@@ -80,7 +80,7 @@ internal sealed class Listing(AgreementContext context)
             return $"the seeds do not list the member {extra} yet";
         }
 
-        if (context.HistoryId.IsNone && list.Nodes.Count < context.Setup.Bootstrap.MaxNodes)
+        if (context.HistoryId.IsNone && list.Nodes.Count < context.Setup.Bootstrap.InitialNodes)
         {
             return $"the seeds list fewer nodes than {nameof(TableOptions.InitialNodes)}. Start the missing nodes";
         }

@@ -81,7 +81,7 @@ internal sealed class Heartbeats(AgreementContext context, ProposalHandler propo
             late = late.Concat(context.Proposer.AwaitedNodes);
         }
 
-        _unanswered = late.Distinct().Where(context.AnswersHeartbeats).ToDictionary(static node => node, node => _unanswered.GetValueOrDefault(node) + 1);
+        _unanswered = late.Distinct().Where(context.IsPresent).ToDictionary(static node => node, node => _unanswered.GetValueOrDefault(node) + 1);
         foreach (var (node, count) in _unanswered)
         {
             context.Outbox.Requests.Add((node, new Heartbeat { Tag = (ulong)now.Ticks, IsLinkStalled = count > StalledAfter }));

@@ -88,7 +88,7 @@ internal sealed class SlowCoordinator(AgreementContext context)
     {
         _comparison = (coordinator, now);
         _quickVoters.Clear();
-        foreach (var voter in voters.Acceptors.Where(voter => voter.Node != coordinator && context.AnswersHeartbeats(voter.Node)))
+        foreach (var voter in voters.Acceptors.Where(voter => voter.Node != coordinator && context.IsPresent(voter.Node)))
         {
             context.Outbox.Requests.Add((voter.Node, new Heartbeat { Tag = (ulong)now.Ticks }));
         }

@@ -8,8 +8,8 @@ namespace Gossip.Agreement;
 /// ancestor of the wanted value. Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>
-/// The receiver rebuilds the value and checks its digest, so Paxos sees the original message. An older node names only its present value, and so gets only
-/// deltas that it can apply. Batches are much shorter than a <see cref="StateTransfer"/>, which always sends all locks and the history for watches.
+/// The receiver rebuilds the value and checks its digest, so Paxos sees the original message. Batches are much shorter than a <see cref="StateTransfer"/>,
+/// which always sends all locks and the history for watches.
 /// </remarks>
 internal sealed class ValueDifferences(AgreementContext context)
 {

@@ -62,6 +62,6 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
     {
         var coordination = await source(cancellationToken).ConfigureAwait(false);
         var deletions = keys.Distinct(StringComparer.Ordinal).Select(static key => new DeleteEntry(key));
-        await coordination.WriteAsync(new WriteStore([], [.. deletions]), cancellationToken).ConfigureAwait(false);
+        await coordination.WriteAsync(new WriteStore([], [.. deletions]) { SparesOwnEntries = true }, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -51,7 +51,6 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     private Instant _earliestReset = Instant.LongAgo;
     private Instant _earliestGapExchange = Instant.LongAgo;
     private NodeEndpoint _gapPeer;
-    private byte? _gapVersion;
 
     /// <summary>On a client, the present members that its contact does not know, or knows as dead. <see cref="ClientContact"/> takes them out.</summary>
     public HashSet<NodeId> UnknownToContact { get; } = [];
@@ -87,7 +86,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
         if (!_gapPeer.IsNone && now >= _earliestGapExchange)
         {
             _earliestGapExchange = now + (context.Timing.GossipInterval * GapSpacing);
-            StartExchange(_gapPeer, _gapVersion);
+            StartExchange(_gapPeer);
             _gapPeer = default;
         }
 
@@ -105,18 +104,15 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     }
 
     /// <summary>Starts an exchange with <paramref name="peer"/> soon, because this node missed a change.</summary>
-    /// <param name="peer">The endpoint of the node to ask.</param>
-    /// <param name="version">The protocol version that the peer writes, if the peer is not a known member. Otherwise null.</param>
-    public void OnGap(in NodeEndpoint peer, byte? version = null)
+    public void OnGap(in NodeEndpoint peer)
     {
         _gapPeer = peer;
-        _gapVersion = version;
     }
 
     /// <summary>Starts an exchange over a connection, because a datagram with the digest could be lost.</summary>
-    public void StartExchange(in NodeEndpoint peer, byte? version = null)
+    public void StartExchange(in NodeEndpoint peer)
     {
-        var writer = context.Packets.BeginFrameWithVersion(version);
+        var writer = context.Packets.BeginFrame();
         _writer.WriteDigest(ref writer, ViewDigest.MaxBuckets);
         context.Packets.SendFrame(ref writer, peer);
     }

@@ -42,8 +42,6 @@ internal partial struct MemberStatement
 
     private const int IdField = 1;
 
-    private ProtocolVersions _versions;
-
     [Field(IdField, Generation = 2, IsRequired = true)]
     public NodeInstance Subject { get; set; }
 
@@ -78,26 +76,11 @@ internal partial struct MemberStatement
     [Field(10)]
     public ulong AgeSeconds { get; set; }
 
-    /// <summary>The protocol versions that the subject can read. If the statement omits them, the subject reads only version 1.</summary>
-    public ProtocolVersions Versions
-    {
-        readonly get => _versions == default ? ProtocolVersions.First : _versions;
-        set => _versions = value;
-    }
-
     [Field(13)]
     public NodeFeatures Features { get; set; }
 
     /// <summary>Whether the subject is a client. Only the client itself sends such a statement, when it asks to join.</summary>
     public readonly bool IsClient => (Traits & MemberTraits.Client) != MemberTraits.None;
-
-    [Field(11, Max = byte.MaxValue, Default = 1, When = nameof(NamesVersions))]
-    private int MinVersion { readonly get => Versions.Min; init => _versions = _versions with { Min = (byte)value }; }
-
-    [Field(12, Max = byte.MaxValue, Default = 1, When = nameof(NamesVersions))]
-    private int MaxVersion { readonly get => Versions.Max; init => _versions = _versions with { Max = (byte)value }; }
-
-    private readonly bool NamesVersions => Versions != ProtocolVersions.First;
 
     private readonly bool NeedsEndpoint => !IsClient; // a client has none
 
@@ -126,6 +109,5 @@ internal partial struct MemberStatement
         (!Endpoint.IsNone || IsClient)
         && State is >= MemberState.Alive and <= MemberState.Left
         && Incarnation <= MaxIncarnation
-        && Subject.Generation <= MaxGeneration
-        && Versions.IsValid;
+        && Subject.Generation <= MaxGeneration;
 }

@@ -17,39 +17,12 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
     private readonly MemberIndex _index = new(hashSeed);
     private readonly Stack<int> _free = new();
     private int _evictionCursor;
-    private ProtocolVersions? _common;
 
     /// <summary>The number of known members, including dead and left ones.</summary>
     public int Count => _index.Count;
 
     /// <summary>The number of present members (alive, suspected or leaving). The local node counts if it is present.</summary>
     public int PresentCount { get; private set; }
-
-    /// <summary>
-    /// The protocol versions that this node and all present members can read. Empty if they have none in common. The range is cached until the set of
-    /// present members changes, because a member's versions are fixed within a generation.
-    /// </summary>
-    public ProtocolVersions CommonVersions
-    {
-        get
-        {
-            if (_common is not { } common)
-            {
-                common = Local.Versions;
-                foreach (var member in All)
-                {
-                    if (member.IsPresent)
-                    {
-                        common = common.Intersect(member.Versions);
-                    }
-                }
-
-                _common = common;
-            }
-
-            return common;
-        }
-    }
 
     /// <summary>The hash sums from which a <see cref="ViewDigest"/> is computed.</summary>
     public ViewSums Sums { get; } = new();
@@ -162,7 +135,6 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
         if (member.IsPresent)
         {
             PresentCount--;
-            _common = null;
         }
 
         _index.Remove(_index.Hash(member.Id), member.Slot);
@@ -180,12 +152,10 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
         if (member.IsPresent && !wasPresent)
         {
             PresentCount++;
-            _common = _common?.Intersect(member.Versions); // updated in place, because a full scan per new member would dominate a mass join
         }
         else if (wasPresent && !member.IsPresent)
         {
             PresentCount--;
-            _common = null;
         }
     }
 

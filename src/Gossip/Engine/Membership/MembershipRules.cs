@@ -248,7 +248,6 @@ internal sealed class MembershipRules(EngineContext context, ProbeSchedule sched
     {
         member.Endpoint = statement.Endpoint;
         member.Traits = statement.Traits;
-        member.Versions = statement.Versions;
         member.Features = statement.Features;
         member.AnnouncedMetadataVersion = statement.FactsVersion;
         member.Incarnation = statement.Incarnation;

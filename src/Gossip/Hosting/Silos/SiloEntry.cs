@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization;
-using System.Text.RegularExpressions;
+using Gossip.Tables;
 
 namespace Gossip.Silos;
 
@@ -11,12 +11,9 @@ namespace Gossip.Silos;
 /// <param name="GatewayPort">The port for Orleans clients, or 0.</param>
 /// <param name="Host">The name of the silo's machine.</param>
 /// <param name="Started">The time at which the silo started.</param>
-internal sealed partial record SiloEntry(string? Name, string Status, string Address, int? GatewayPort, string? Host, DateTimeOffset? Started)
+internal sealed record SiloEntry(string? Name, string Status, string Address, int? GatewayPort, string? Host, DateTimeOffset? Started)
 {
     private const byte Version = 1;
-
-    /// <summary>The start of the keys under which the library keeps its own rows in the format of a silo.</summary>
-    private const string PlaceholderAddress = "0.0.0.0:0@";
 
     private static readonly string[] Statuses = ["None", "Created", "Joining", "Active", "ShuttingDown", "Stopping", "Dead"];
 
@@ -37,21 +34,12 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Silence { get; init; }
 
-    [GeneratedRegex("^[^@]+:[0-9]+@-?[0-9]+$", RegexOptions.None, Timeout.Infinite)]
-    private static partial Regex AddressPattern { get; }
+    public static IEnumerable<SiloEntry> ReadAll(TableSnapshot table) => table.Rows.Select(static row => Read(row.Key, row.Value)).OfType<SiloEntry>();
 
-    public static IEnumerable<SiloEntry> ReadAll(TableSnapshot table) => table.Rows.Select(static row => Read(row.Key, row.Value.Span)).OfType<SiloEntry>();
-
-    /// <summary>Reads a row. Returns null if it describes no silo. In every format, a silo's row repeats its key after the number of the format.</summary>
-    public static SiloEntry? Read(string key, ReadOnlySpan<byte> row)
+    /// <summary>Reads a row. Returns null if it describes no silo.</summary>
+    public static SiloEntry? Read(string key, ReadOnlyMemory<byte> row)
     {
-        if (row is not [var version, var length, .. var rest])
-        {
-            return null;
-        }
-
-        var repeatsKey = length <= rest.Length && Ascii.Equals(rest[..length], key);
-        if (!repeatsKey || !AddressPattern.IsMatch(key) || key.StartsWith(PlaceholderAddress, StringComparison.Ordinal))
+        if (!LibraryRows.IsSilo(key, row.Span))
         {
             return null;
         }
@@ -59,8 +47,8 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
         var unreadable = new SiloEntry(null, "Unreadable", key, null, null, null);
         try
         {
-            using var reader = new BinaryReader(new MemoryStream(rest[length..].ToArray()), Encoding.UTF8);
-            return version == Version ? ReadFields(key, reader) : unreadable;
+            using var reader = new BinaryReader(new ReadOnlyMemoryStream(row), Encoding.UTF8);
+            return reader.ReadByte() == Version ? ReadFields(key, reader) : unreadable;
         }
         catch (Exception e) when (e is IOException or FormatException or ArgumentException)
         {
@@ -70,6 +58,7 @@ internal sealed partial record SiloEntry(string? Name, string Status, string Add
 
     private static SiloEntry ReadFields(string key, BinaryReader reader)
     {
+        reader.ReadString(); // the key
         var status = reader.ReadByte();
         for (var suspicions = reader.ReadInt32(); suspicions > 0; suspicions--)
         {

@@ -46,7 +46,7 @@ internal enum FailureReason
     Unreadable,
 }
 
-/// <summary>The only code that reads the text of a failure. Released versions write these texts, so they must not change.</summary>
+/// <summary>The only code that reads the text of a failure. The last release writes these texts, so they must not change.</summary>
 internal static class FailureReasons
 {
     public static FailureReason Read(string? text) => text switch

@@ -14,7 +14,7 @@ internal static class MessageTypeNames
 {
     public const int First = TypeNames.FirstNumber;
 
-    /// <summary>The reserved number that a named message shows to earlier versions, which then answer that they have no handler.</summary>
+    /// <summary>The reserved number that a named message has in the field for chosen numbers.</summary>
     public const int Placeholder = 63;
 
     /// <summary>The most names that a value carries for its type and its bases.</summary>
@@ -58,7 +58,7 @@ internal static class MessageTypeNames
             : throw new MessageTypeException($"The message types '{known}' and '{name}' have the same hash. Give one of them another name or a number.");
     }
 
-    /// <summary>Gets the two fields of a type: one for a chosen number, and one for the number of a name, which earlier versions skip.</summary>
+    /// <summary>Gets the two fields of a type: one for a chosen number, and one for the number of a name.</summary>
     public static (int Number, int Name) Split(int type) => type < First ? (type, 0) : (Placeholder, type);
 
     /// <summary>

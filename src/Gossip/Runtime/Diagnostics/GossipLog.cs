@@ -148,9 +148,6 @@ internal static partial class GossipLog
     [LoggerMessage(44, LogLevel.Warning, "Node {Node} at {Address} was refused as a member, because {Reason}.")]
     public static partial void NewcomerRefused(ILogger logger, NodeInstance node, string address, string? reason);
 
-    [LoggerMessage(45, LogLevel.Information, "The node now writes protocol version {Version}, the highest that all members read. This node reads {Versions}.")]
-    public static partial void VersionChanged(ILogger logger, byte version, ProtocolVersions versions);
-
     [LoggerMessage(
         47,
         LogLevel.Information,

@@ -5,7 +5,7 @@ namespace Gossip.Topics;
 
 /// <summary>Recognizes the publications that reach a client through several proxies during a handover. Pure (no I/O or clocks).</summary>
 /// <remarks>
-/// A publication near the largest size has no room for a <see cref="Publication.Number"/>. Those of its origin are compared by content:
+/// The last release gives a publication near the largest size no <see cref="Publication.Number"/>. Those of its origin are compared by content:
 /// equal ones are delivered as often as the busiest proxy forwards them.
 /// </remarks>
 internal sealed class PublicationCopies

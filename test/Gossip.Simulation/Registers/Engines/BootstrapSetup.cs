@@ -25,7 +25,7 @@ internal static class BootstrapSetup
 
     public static BootstrapPlan Listed(int count) => new(BootstrapMode.Listed, Endpoints[..count]);
 
-    public static BootstrapPlan Expected(int expected, int of) => new(BootstrapMode.Expected, [], expected, of);
+    public static BootstrapPlan Expected(int count) => new(BootstrapMode.Expected, [], count);
 
     public static BootstrapPlan Plan(BootstrapMode way) => new(way, []);
 
@@ -57,7 +57,7 @@ internal static class BootstrapSetup
             BootstrapIndex = foundation.OwnIndex,
             InferredBootstrapList = foundation.InferredId,
             Expect = setup.Bootstrap.Expected,
-            ExpectOf = setup.Bootstrap.MaxNodes,
+            ExpectOf = setup.Bootstrap.InitialNodes,
         });
     }
 

@@ -9,9 +9,9 @@ namespace Gossip.Simulation.Registers;
 /// </summary>
 internal class SimDisk(AgreementCodec codec)
 {
-    private readonly List<byte[]> _records = [];
+    private readonly List<(byte[] Bytes, AcceptorRecord? Object)> _records = [];
 
-    public IEnumerable<AcceptorRecord> Records => _records.Select(codec.ReadRecord);
+    public IEnumerable<AcceptorRecord> Records => _records.Select(record => record.Object ?? codec.ReadRecord(record.Bytes));
 
     public int Count => _records.Count;
 
@@ -42,18 +42,21 @@ internal class SimDisk(AgreementCodec codec)
         Durable = 0;
     }
 
+    /// <summary>Whether a record has bytes of its own. Another one is kept as an object, and a crash tears the bytes of a promise in its place.</summary>
+    protected virtual bool CanEncode(AcceptorRecord record) => true;
+
     protected void Write(AcceptorRecord? record)
     {
         if (record is not null)
         {
-            _records.Add(RecordFormat.Encode(record));
+            _records.Add(CanEncode(record) ? (RecordFormat.Encode(record), null) : (RecordFormat.Encode(new PromiseRecord(default)), record));
         }
     }
 
     /// <summary>Interrupts the write of the first <paramref name="count"/> records that are not durable, and loses all later ones.</summary>
     protected WriteFate Interrupt(int count, SeededRandom random)
     {
-        var write = _records.GetRange(Durable, count).ConvertAll(codec.ReadRecord);
+        var write = _records.GetRange(Durable, count).ConvertAll(record => codec.ReadRecord(record.Bytes));
         var fate = TornWrite.Interrupt(write, codec.Records, random);
         Durable += fate == WriteFate.Whole ? count : 0;
         _records.RemoveRange(Durable, Count - Durable);

@@ -266,7 +266,7 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
             Cluster = "simulated",
             Format = world.Setup.Format,
             Bootstrap = !mayFound ? BootstrapPlan.Never
-                : world.Setup.IsByNumber ? new BootstrapPlan(BootstrapMode.Expected, [], (Founders.Length / 2) + 1, Founders.Length)
+                : world.Setup.IsByNumber ? new BootstrapPlan(BootstrapMode.Expected, [], Founders.Length)
                 : new BootstrapPlan(BootstrapMode.Listed, Founders),
             IsDurable = IsDurable,
             IsBeyondLoopback = world.Setup.Seed % 2 == 0,

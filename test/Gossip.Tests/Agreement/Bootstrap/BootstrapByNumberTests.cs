@@ -5,7 +5,7 @@ using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Agreement;
 
-/// <summary>Bootstrap by a number of nodes, n of at most N, without a list of their addresses.</summary>
+/// <summary>Bootstrap by a number of nodes, without a list of their addresses.</summary>
 public sealed class BootstrapByNumberTests
 {
     private static readonly BootstrapTiming Timing = new();
@@ -14,54 +14,53 @@ public sealed class BootstrapByNumberTests
     [Fact]
     public void Bootstrap_starts_when_the_expected_number_of_nodes_is_present()
     {
-        var founding = Of(Founder(0, Expected(4, 5)));
+        var founding = Of(Founder(0, Expected(5)));
 
-        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2)));
+        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(5), 1, 2)));
         Assert.Contains(
-            "3 of 5 initial nodes are present, and 4 are needed. Start the missing nodes: 2 of at most 5 nodes",
-            founding.WaitReason,
-            StringComparison.Ordinal);
-        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
+            "3 of 5 initial nodes are present, and 5 are needed. Start the missing nodes: 2 of 5 nodes", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(5), 1, 2, 3)));
         _now += Timing.MissingNodesTimeout;
-        Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(4, 5), 1, 2, 3)));
+        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(5), 1, 2, 3)));
+        Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(5), 1, 2, 3, 4)));
         Assert.Equal(5, founding.List!.Entries.Length);
     }
 
     [Fact]
     public void Node_that_expects_another_number_is_named_and_blocks_bootstrap()
     {
-        var founding = Of(Founder(0, Expected(2, 3)));
+        var founding = Of(Founder(0, Expected(3)));
 
-        Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5))]));
-        Assert.Contains("127.0.0.1:7001 expects 3 of 5 nodes, but this node expects 2 of 3", founding.WaitReason, StringComparison.Ordinal);
+        Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(5))]));
+        Assert.Contains("127.0.0.1:7001 expects 5 nodes, but this node expects 3,", founding.WaitReason, StringComparison.Ordinal);
         _now += Timing.MissingNodesTimeout;
 
-        // Two majorities of different numbers need not have a node in common.
-        Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(3, 5)), Peer(2, Expected(2, 3))]));
+        // Two groups of different numbers need not have a node in common.
+        Assert.Equal(BootstrapStep.Wait, Look(founding, [Peer(1, Expected(5)), .. Peers(Expected(3), 2, 3)]));
     }
 
     [Fact]
     public void Bootstrap_waits_if_more_nodes_are_present_than_expected()
     {
-        var founding = Of(Founder(0, Expected(2, 3)));
+        var founding = Of(Founder(0, Expected(3)));
 
-        Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(2, 3), 1, 2)));
-        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(2, 3), 1, 2, 3)));
+        Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(3), 1, 2)));
+        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(3), 1, 2, 3)));
         Assert.Contains("more than 3 initial nodes are present", founding.WaitReason, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Store_is_never_counted_in_two_bootstrap_slots()
     {
-        var founding = Of(Founder(0, Expected(2, 3)));
-        Look(founding, Peers(Expected(2, 3), 1, 2));
+        var founding = Of(Founder(0, Expected(3)));
+        Look(founding, Peers(Expected(3), 1, 2));
         var first = SeatsOf(founding);
 
         // Node 1 is absent, and node 3 takes its entry. Then node 1 returns without node 3, and finally both are present.
-        Look(founding, Peers(Expected(2, 3), 2, 3));
+        Look(founding, Peers(Expected(3), 2, 3));
         var second = SeatsOf(founding);
-        Look(founding, Peers(Expected(2, 3), 1, 2));
-        Look(founding, Peers(Expected(2, 3), 1, 3));
+        Look(founding, Peers(Expected(3), 1, 2));
+        Look(founding, Peers(Expected(3), 1, 3));
         var both = SeatsOf(founding);
 
         Assert.Equal(first[Acceptor(2).Node], second[Acceptor(2).Node]);
@@ -72,31 +71,21 @@ public sealed class BootstrapByNumberTests
     [Fact]
     public void Node_with_a_new_store_keeps_its_place_in_the_bootstrap_list()
     {
-        var founding = Of(Founder(0, Expected(2, 3)));
-        Look(founding, Peers(Expected(2, 3), 1, 2));
+        var founding = Of(Founder(0, Expected(3)));
+        Look(founding, Peers(Expected(3), 1, 2));
         var before = SeatsOf(founding);
 
-        Assert.Equal(BootstrapStep.Bind, Look(founding, [Peer(Founder(1, Expected(2, 3), replica: 2)), Peer(2, Expected(2, 3))]));
+        Assert.Equal(BootstrapStep.Bind, Look(founding, [Peer(Founder(1, Expected(3), replica: 2)), Peer(2, Expected(3))]));
         Assert.Equal(before, SeatsOf(founding));
-    }
-
-    [Fact]
-    public void Bootstrap_in_memory_waits_for_all_nodes_until_a_timeout()
-    {
-        var founding = Of(Founder(0, Expected(2, 3), isDurable: false));
-
-        Assert.Equal(BootstrapStep.Wait, Look(founding, Peers(Expected(2, 3), 1)));
-        _now += Timing.MissingNodesTimeout;
-        Assert.Equal(BootstrapStep.Bind, Look(founding, Peers(Expected(2, 3), 1)));
     }
 
     [Fact]
     public void Notice_carries_the_expected_numbers()
     {
-        var notice = Peer(0, Expected(3, 5)).Notice!;
+        var notice = Peer(0, Expected(5)).Notice!;
 
         Assert.Equal(notice, AgreementNotice.Read(notice.Encode()));
-        Assert.Equal((3, 5), (notice.Expect, notice.ExpectOf));
+        Assert.Equal((5, 5), (notice.Expect, notice.ExpectOf));
     }
 
     private static AgreementPeer[] Peers(BootstrapPlan plan, params int[] nodes) => [.. nodes.Select(node => Peer(node, plan))];

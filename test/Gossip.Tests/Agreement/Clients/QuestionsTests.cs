@@ -80,25 +80,6 @@ public sealed class QuestionsTests
     }
 
     [Fact]
-    public void Older_voters_send_the_value_and_then_deltas_until_it_is_dropped()
-    {
-        Write("a");
-        Read(1);
-        Take().ForEach(query => _client.OnReply(Instant.Zero, Reply(query)));
-        _client.TrimKnown(isStandby: false);
-        Write("b");
-        Read(2);
-        var replies = Take().ConvertAll(Reply);
-        replies.ForEach(reply => _client.OnReply(Instant.Zero, reply));
-
-        Assert.Equal(["a", "a b"], _outbox.Results.Select(static result => AgreementCluster.Text(result.Value)));
-        Assert.All(replies, static reply => Assert.Null(reply.Delta?.Full));
-        _client.OnTick(_client.NextDeadline);
-        _client.TrimKnown(isStandby: false);
-        Assert.Null(_client.Known);
-    }
-
-    [Fact]
     public void Voter_reads_the_very_value_of_its_acceptor_and_keeps_no_other()
     {
         _client = CreateClient(acceptor: 0);

@@ -98,8 +98,6 @@ public sealed class TakeoversTests : IClientNetwork
 
     bool IClientNetwork.IsPresent(NodeId node) => true;
 
-    bool IClientNetwork.AnswersHeartbeats(NodeId node) => true;
-
     bool IClientNetwork.IsReceivingFrom(NodeId node) => false;
 
     /// <summary>Lets time pass, until a voter is asked to take over.</summary>

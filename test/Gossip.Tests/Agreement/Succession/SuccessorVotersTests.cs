@@ -70,13 +70,13 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void No_successor_is_created_if_more_nodes_are_known_than_expected()
     {
-        var foundation = new BootstrapVote(Founder(0, Expected(2, 3)), LonelyEngine.HistoryId);
-        var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(2, 3)))
+        var foundation = new BootstrapVote(Founder(0, Expected(3)), LonelyEngine.HistoryId);
+        var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(3)))
             .Select(peer => peer with { Notice = peer.Notice! with { BootstrapList = foundation.List!.Id } })
             .ToList();
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, here, isBound: false));
 
-        var away = Peer(3, Expected(2, 3)) with { Presence = PeerPresence.Dead };
+        var away = Peer(3, Expected(3)) with { Presence = PeerPresence.Dead };
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [.. here, away], isBound: false));
         Assert.Contains("more than 3 initial nodes are known", foundation.WaitReason, StringComparison.Ordinal);
         Assert.Contains("recover the table", foundation.WaitReason, StringComparison.Ordinal);

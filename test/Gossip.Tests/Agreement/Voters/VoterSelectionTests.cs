@@ -62,8 +62,8 @@ public sealed class VoterSelectionTests
     [Fact]
     public void Coordinator_ranks_itself_as_a_bootstrap_node_when_they_are_given_by_number()
     {
-        var list = BootstrapList.ForNodeCount(Cluster, expected: 3, maxNodes: 3);
-        var (self, other, leaving) = (Founder(0, Expected(3, 3)), Founder(1, Expected(3, 3)), Founder(2, Expected(3, 3), isDurable: false));
+        var list = BootstrapList.ForNodeCount(Cluster, count: 3);
+        var (self, other, leaving) = (Founder(0, Expected(3)), Founder(1, Expected(3)), Founder(2, Expected(3), isDurable: false));
         AgreementPeer[] peers = [InSlot(other, 1), InSlot(leaving, 2) with { Presence = PeerPresence.Left }];
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, leaving.Acceptor]);
 

@@ -111,7 +111,7 @@ internal sealed class BootstrapWorld
                 FoundingAdvice.SomeOthers => Inferred(node, groups.OrderBy(group => group.Contains(node) ? 0 : 1).First().Where(other => other != node)),
                 FoundingAdvice.OneList => Listed(founders),
                 FoundingAdvice.NoOptions => Plan(BootstrapMode.Developer),
-                _ => Expected(founders, founders),
+                _ => Expected(founders),
             })];
 
             // Two groups whose nodes name only each other are two clusters.

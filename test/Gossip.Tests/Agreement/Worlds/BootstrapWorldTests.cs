@@ -39,13 +39,10 @@ public sealed class BootstrapWorldTests
             world => world.Violation?.StartsWith("two first tables are known", StringComparison.Ordinal) == true);
     }
 
-    /// <summary>A majority is not enough for an inferred list, or for nodes without data directories. In these worlds it would create two tables.</summary>
+    /// <summary>A majority is not enough for an inferred list. In these worlds it would create two tables.</summary>
     [Theory]
     [InlineData(218)]
     [InlineData(389)]
-    [InlineData(305)]
-    [InlineData(366)]
-    [InlineData(369)]
     [Slow]
     public void Bootstrap_with_a_majority_instead_of_all_can_create_two_tables(ulong seed)
     {
@@ -68,6 +65,5 @@ public sealed class BootstrapWorldTests
         return worlds.Values;
     }
 
-    private static BootstrapPlan Weaken(BootstrapPlan plan) => plan.Mode == BootstrapMode.Expected ? plan with { Expected = (plan.MaxNodes / 2) + 1 }
-        : plan.Mode == BootstrapMode.Inferred ? plan with { Mode = BootstrapMode.Listed } : plan;
+    private static BootstrapPlan Weaken(BootstrapPlan plan) => plan.Mode == BootstrapMode.Inferred ? plan with { Mode = BootstrapMode.Listed } : plan;
 }

@@ -37,7 +37,7 @@ internal sealed class ScaleWorld
         _cluster = new AgreementEngines(seed) { Hearing = 0.5 };
         (_nodes, _isDurable, _asksFirst) = (nodes, isDurable, asksFirst);
         var founders = Math.Min(nodes, 3);
-        _plan = _random.Next(2) == 0 ? Listed(founders) : Expected(founders, founders);
+        _plan = _random.Next(2) == 0 ? Listed(founders) : Expected(founders);
     }
 
     /// <summary>The first violation, or null.</summary>

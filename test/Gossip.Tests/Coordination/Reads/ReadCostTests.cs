@@ -45,7 +45,7 @@ public sealed class ReadCostTests
 
         Assert.Equal(("green", false), (changes.Current.Entry!.ReadText(), changes.Current.HasGap));
         Assert.InRange(Received(client) - before, 1, FewBytes);
-        Assert.Equal((isLarge, 19), (voter.Coordination.Host!.Agreement.Held!.State.IsLarge, (await client.Store.ListAsync("", Token)).Count));
+        Assert.Equal(19, (await client.Store.ListAsync("", Token)).Count);
         Assert.Null(client.Coordination.Host!.Agreement.Held);
     }
 

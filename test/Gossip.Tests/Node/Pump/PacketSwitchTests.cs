@@ -17,7 +17,7 @@ public sealed class PacketSwitchTests : IAsyncDisposable
     public PacketSwitchTests()
     {
         var (transport, options) = (new KeptTransport(), TestNodes.Options('a'));
-        var identity = new NodeIdentity(options.Self.Id, options.Endpoint, TestNodes.Cluster, options.Versions, DateTimeOffset.UtcNow);
+        var identity = new NodeIdentity(options.Self.Id, options.Endpoint, TestNodes.Cluster, DateTimeOffset.UtcNow);
         var report = new RuntimeReport(new PendingJoins(), identity, options.MaxMembers, TimeProvider.System, NullLogger.Instance);
         _pump = new Pump(transport, options, TimeProvider.System);
         _switch = new PacketSwitch(_pump, transport, identity, new Feed<ClusterView>(ClusterView.Empty), report, _services);

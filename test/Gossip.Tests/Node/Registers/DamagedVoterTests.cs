@@ -41,7 +41,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         await KillAsync("c");
         await CountToAsync(50);
         await KillAsync("a", "b");
-        Change(PathOf("a", Store, "log-0"), (bytes, end) => bytes.AsSpan(end - 4096, 4096).Fill(filler));
+        Change(LogOf("a", Store), (bytes, end) => bytes.AsSpan(end - 4096, 4096).Fill(filler));
 
         await StartAsync("a", "c");
         await _cluster.PassAsync(80);
@@ -62,7 +62,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         await KillAsync("a", "b", "c");
         foreach (var name in new[] { "a", "b", "c" })
         {
-            Change(PathOf(name, Store, "log-0"), static (bytes, end) => bytes.AsSpan(end + 20, 40).Fill(7));
+            Change(LogOf(name, Store), static (bytes, end) => bytes.AsSpan(end + 20, 40).Fill(7));
         }
 
         await StartAsync("a", "b", "c");
@@ -75,8 +75,9 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(Store, "log-0")]
+    [InlineData(Store, "log-1")]
     [InlineData(Store, "checkpoint")]
+    [InlineData(Store, "checkpoint-1")]
     [InlineData(Store, "identity")]
     [InlineData("", "log-0")]
     [InlineData("", "checkpoint")]
@@ -84,7 +85,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     {
         await KillAsync("a");
         Change(PathOf("a", folder, file), static (bytes, end) => bytes[end / 2] ^= 1);
-        var log = await File.ReadAllBytesAsync(PathOf("a", folder, "log-0"), Token);
+        var log = await File.ReadAllBytesAsync(LogOf("a", folder), Token);
 
         await StartAsync("a");
         await _cluster.UntilHealthyAsync();
@@ -92,7 +93,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
 
         Assert.Equal(6, await _cluster.CountAsync("a"));
         await _cluster.RunAsync(_cluster["a"].Table.ReadAllAsync(Token), Token);
-        var kept = await File.ReadAllBytesAsync(Path.Combine(Assert.Single(Directory.GetDirectories(PathOf("a", folder), "damaged-*")), "log-0"), Token);
+        var kept = await File.ReadAllBytesAsync(LogOf("a", Assert.Single(Directory.GetDirectories(PathOf("a", folder), "damaged-*"))), Token);
         Assert.Equal(log.AsSpan().TrimEnd((byte)0), kept.AsSpan().TrimEnd((byte)0));
         AssertLogged($"is damaged: the file '{file}'");
     }
@@ -104,7 +105,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         await KillAsync("a", "b", "c");
         foreach (var name in new[] { "a", "b", "c" })
         {
-            Change(PathOf(name, Store, "log-0"), static (bytes, end) => bytes.AsSpan(end - 1024).Clear());
+            Change(LogOf(name, Store), static (bytes, end) => bytes.AsSpan(end - 1024).Clear());
         }
 
         await StartAsync("a", "b", "c");
@@ -123,7 +124,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         await CountToAsync(20);
         await KillAsync("a", "c");
         Array.ForEach(["a", "b"], name => Directory.Delete(PathOf(name), recursive: true));
-        Change(PathOf("c", Store, "log-0"), static (bytes, end) => bytes[end / 2] ^= 1);
+        Change(LogOf("c", Store), static (bytes, end) => bytes[end / 2] ^= 1);
 
         await StartAsync("c", "a", "b");
         await _cluster.PassAsync(40);
@@ -148,7 +149,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
         await CountToAsync(20);
         await KillAsync("a", "c");
         Array.ForEach(["a", "b"], name => Directory.Delete(PathOf(name), recursive: true));
-        Change(PathOf("c", Store, "log-0"), static (bytes, end) => bytes[end / 2] ^= 1);
+        Change(LogOf("c", Store), static (bytes, end) => bytes[end / 2] ^= 1);
 
         await StartAsync("c", "a", "b");
         await _cluster.PassAsync(40);
@@ -162,7 +163,7 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     public async Task Damaged_voter_that_starts_first_lets_the_platform_start_the_next()
     {
         await KillAsync("a", "b", "c");
-        Change(PathOf("a", Store, "log-0"), static (bytes, end) => bytes[end - 1] ^= 1);
+        Change(LogOf("a", Store), static (bytes, end) => bytes[end - 1] ^= 1);
 
         await _cluster.AddAsync("a", static options => Array.ForEach([2, 1], options.Seeds.RemoveAt), Token); // a Service lists only the started pods
 
@@ -285,6 +286,8 @@ public sealed class DamagedVoterTests : IAsyncLifetime
     }
 
     private string PathOf(params string[] parts) => Path.Combine([_root, .. parts]);
+
+    private string LogOf(string node, string folder) => Assert.Single(Directory.GetFiles(PathOf(node, folder), "log-*"));
 
     private void AssertLogged(string text) => Assert.Contains(_log, line => line.Contains(text, StringComparison.Ordinal));
 

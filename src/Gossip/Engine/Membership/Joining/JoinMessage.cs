@@ -55,10 +55,7 @@ internal readonly ref partial struct JoinMessage
     [Field(45)]
     public ulong NewOpening { get; private init; }
 
-    /// <summary>
-    /// The protocol versions that the sender and all its known members can read. The numbers need no validation: at worst they form an empty range, and the
-    /// join is refused.
-    /// </summary>
+    /// <summary>The protocol versions that the sender reads. They need no validation: at worst they form an empty range, and the join is refused.</summary>
     public ProtocolVersions Versions => new((byte)Math.Min(MinVersion, byte.MaxValue), (byte)Math.Min(MaxVersion, byte.MaxValue));
 
     /// <summary>The names of the sender's cluster, or null if it has not sent them.</summary>

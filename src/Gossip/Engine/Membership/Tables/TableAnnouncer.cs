@@ -223,7 +223,6 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     private WireWriter WriteCall(bool isAnswer)
     {
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
-        writer.Overwrite(PacketHeader.VersionOffset, context.Options.Versions.Min); // the receiver's versions are not known
         TableCall.Write(ref writer, (int)MessageKind.TableCall, new TableCall(DescribeOwnSide(), isAnswer));
         return writer;
     }

@@ -119,7 +119,7 @@ internal sealed class CreationRun
     {
         var (way, startedAt, list, readAt) = (_scene.Mode, _cluster.Now, new NodeList(), -1L);
         var count = way.Quorum == BootstrapQuorum.Counted ? Places : 0;
-        var plan = new BootstrapPlan(way, [.. Enumerable.Range(0, Places).Select(DefaultEndpoint)], count, count) { ReadList = ReadList };
+        var plan = new BootstrapPlan(way, [.. Enumerable.Range(0, Places).Select(DefaultEndpoint)], count) { ReadList = ReadList };
         _cluster.Start(node, way == BootstrapMode.Alone && node > 0 ? BootstrapPlan.Never : plan, at: DefaultEndpoint(node));
 
         NodeList ReadList()
