@@ -1,4 +1,4 @@
-# All of `.ci/run full` and the stage `kubernetes`, as parallel jobs. The stages with seeds play new ones, and each failure prints the command that repeats it.
+# `.ci/run full`, `.ci/run search` and the stage `kubernetes`, as parallel jobs. Each find of the search prints the command that repeats it.
 name: Nightly
 
 on:
@@ -20,19 +20,13 @@ jobs:
       matrix:
         stages:
           - simulations
-          - seeds
-          - processes capacity
-          - soak
+          - processes capacity failures
           - teams
-          - history
           - native platforms
-          - twins
-          - detection
-          - procedures
+          - twins procedures
+          - search
     runs-on: ubuntu-latest
     timeout-minutes: 120
-    env:
-      GOSSIP_SEEDS: 100
     steps:
       - uses: actions/checkout@v5
         with:

@@ -23,8 +23,10 @@ public sealed class TwinTests
         "Beside,2,Plain,Burst,SlowHandler-2,CrashContainer",
     ];
 
-    /// <summary>Scenes that take too long for each change. In this one, Orleans rejects calls of clients, which must not poll the database.</summary>
+    /// <summary>The finds of drawn scenes. In this one, Orleans rejects calls of clients, which must not poll the database.</summary>
     private static readonly string[] KeptScenes = ["Beside,2,Plain,Lose-0-0,DatabaseDown-23-0"];
+
+    private static int AtOnce => ReadNumber("GOSSIP_TWINS_AT_ONCE", ScenesPerProcessor * Environment.ProcessorCount);
 
     private static string[]? NamedScenes =>
         Environment.GetEnvironmentVariable(ScenesVariable) is { Length: > 0 } scenes ? scenes.Split(' ', StringSplitOptions.RemoveEmptyEntries) : null;
@@ -32,22 +34,17 @@ public sealed class TwinTests
     [Fact]
     public Task Fixed_scenes_harm_ours_no_more_than_the_control() => PlayAsync(RunsOf(FixedScenes), FixedScenes.Length);
 
-    /// <summary>Plays the kept scenes and fresh seeds, or the seeds or scenes that the environment names.</summary>
+    /// <summary>Plays the kept scenes, or those that the environment names.</summary>
     [Fact(Explicit = true)]
-    public Task Chosen_scenes_harm_ours_no_more_than_the_control() =>
-        PlayAsync(ChooseRuns(), ReadNumber("GOSSIP_TWINS_AT_ONCE", ScenesPerProcessor * Environment.ProcessorCount));
+    public Task Chosen_scenes_harm_ours_no_more_than_the_control() => PlayAsync(RunsOf(NamedScenes ?? KeptScenes), AtOnce);
 
-    private static IEnumerable<TwinRun> ChooseRuns()
+    [Fact(Explicit = true)]
+    public Task Drawn_scenes_harm_ours_no_more_than_the_control()
     {
-        if (NamedScenes is { } scenes)
-        {
-            return RunsOf(scenes);
-        }
-
         var count = ReadNumber("GOSSIP_SEEDS", DefaultSeeds);
         var first = ReadNumber("GOSSIP_FIRST_SEED", Random.Shared.Next(int.MaxValue - count));
-        TestContext.Current.SendDiagnosticMessage($"To repeat all of this: GOSSIP_FIRST_SEED={first} GOSSIP_SEEDS={count} .ci/run twins");
-        return RunsOf(KeptScenes).Concat(Enumerable.Range(first, count).Select(static seed => new TwinRun($"seed-{seed}", RandomScene.Draw(seed))));
+        TestContext.Current.SendDiagnosticMessage($"To repeat all of this: GOSSIP_FIRST_SEED={first} GOSSIP_SEEDS={count} .ci/run draws");
+        return PlayAsync(Enumerable.Range(first, count).Select(static seed => new TwinRun($"seed-{seed}", RandomScene.Draw(seed))), AtOnce);
     }
 
     private static List<TwinRun> RunsOf(string[] scenes) =>

@@ -218,6 +218,12 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     {
         var (exitCode, output) = await world.RunAsync(arguments);
         Assert.True(exitCode == 0, output);
-        return output.Split('\n');
+        var lines = output.Split('\n');
+        if (LongAttribute.IsWanted)
+        {
+            PinnedExcuses.Check(arguments, lines);
+        }
+
+        return lines;
     }
 }

@@ -16,9 +16,7 @@ public sealed class SnapshotCacheTests
     [Fact]
     public void Snapshot_is_correct_whichever_commits_the_cache_missed()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.TestOutputHelper!.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(Hostile.Fuzz.Seed);
         var cache = new SnapshotCache();
         var state = TableState.Empty;
         var revision = 0;

@@ -1,4 +1,3 @@
-using FsCheck;
 using FsCheck.Fluent;
 using Gossip.Wire;
 using Xunit;
@@ -21,7 +20,7 @@ public class WireRoundTripTests
             }
 
             return !reader.Next() && !reader.Malformed;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Writer_with_too_small_a_buffer_overflows_and_rolls_back() =>
@@ -47,7 +46,7 @@ public class WireRoundTripTests
             var exact = new WireWriter(new byte[whole.Length]);
             WriteAll(ref exact, fields);
             return !exact.Overflowed && exact.Remaining == 0 && exact.Written.SequenceEqual(whole);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     [Slow]
@@ -72,7 +71,7 @@ public class WireRoundTripTests
             }
 
             return true;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     private static byte[] Written(WireField[] fields)
     {

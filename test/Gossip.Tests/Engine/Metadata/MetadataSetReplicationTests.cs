@@ -12,7 +12,7 @@ public class MetadataSetReplicationTests
 
     // Each run is driven by one seed, which a failure names. The default generator would stay near zero and repeat itself.
     private static readonly Arbitrary<int> Seeds = Gen.Choose(0, int.MaxValue).ToArbitrary();
-    private static readonly Config ManyRuns = Config.QuickThrowOnFailure.WithMaxTest(LongAttribute.Size(sample: 40, whole: 1_000));
+    private static readonly int ManyRuns = LongAttribute.Size(sample: 40, whole: 1_000);
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
@@ -69,7 +69,7 @@ public class MetadataSetReplicationTests
             PullUntilEqual(owner, replica, random);
             Assert.Equal(MetadataSetDriver.Content(owner), MetadataSetDriver.Content(replica.Set));
         }
-    }).Check(ManyRuns);
+    }).CheckSeeded(ManyRuns);
 
     [Fact]
     [Long(IsPatient = true, IsSampled = true)]
@@ -94,7 +94,7 @@ public class MetadataSetReplicationTests
 
         PullUntilEqual(owner, replica, random);
         Assert.Equal(MetadataSetDriver.Content(owner), MetadataSetDriver.Content(replica.Set));
-    }).Check(ManyRuns);
+    }).CheckSeeded(ManyRuns);
 
     [Fact]
     public void Replica_writes_the_same_delta_as_its_owner()

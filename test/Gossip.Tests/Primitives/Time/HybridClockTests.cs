@@ -25,7 +25,7 @@ public class HybridClockTests
                 last = stamp;
                 return rises;
             });
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Next_timestamp_is_higher_than_an_observed_one() =>
@@ -34,7 +34,7 @@ public class HybridClockTests
             var clock = new HybridClock(Drift);
             var remote = anything.Item % ((wall + Drift) * StampsPerMicro);
             return clock.TryObserve(remote, wall) && clock.TryNext(wall, out var next) && next > remote;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Timestamp_too_far_in_the_future_is_refused()

@@ -1,5 +1,4 @@
 using System.Globalization;
-using FsCheck;
 using FsCheck.Fluent;
 using Gossip.Engine;
 using Gossip.Wire;
@@ -57,7 +56,7 @@ public class MetadataValueTests
             var decoded = Decode(encoded);
             return decoded == value && decoded.GetHashCode() == value.GetHashCode() && decoded.Kind == value.Kind
                 && encoded.Length <= MetadataValueFormat.MaxSizeOf(value);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Theory]
     [InlineData("")] // nothing

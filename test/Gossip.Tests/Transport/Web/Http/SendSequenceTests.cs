@@ -1,4 +1,3 @@
-using FsCheck;
 using FsCheck.Fluent;
 using Gossip.Transport;
 using Xunit;
@@ -21,7 +20,7 @@ public sealed class SendSequenceTests
 
             model.Settle();
             return model.Arrived.SequenceEqual(data) && model.IsOver;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Acknowledgement_of_unsent_bytes_is_refused()
