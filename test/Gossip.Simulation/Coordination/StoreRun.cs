@@ -68,6 +68,7 @@ internal sealed class StoreRun
     {
         _world.Start();
         _world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(static node => !node.Engine.HistoryId.IsNone));
+        var start = ReadFirstState();
         beginFaults();
         foreach (var node in _world.Nodes)
         {
@@ -76,9 +77,27 @@ internal sealed class StoreRun
 
         _world.Run(TimeSpan.FromMinutes(3), () => _history.Count >= MostOperations);
         _world.Run(Patience * 2); // calls that are under way end
-        return LinearizationSearch<CoordinationState>.IsLinearizable(_history, CoordinationState.Empty, static state => state.Save())
+        return LinearizationSearch<CoordinationState>.IsLinearizable(_history, start, static state => (state with { IsLarge = false }).Save())
             ? null
             : new ViolationException(Linearizability, string.Join(Environment.NewLine, _history));
+    }
+
+    /// <summary>The coordinator gives a new store its first version when it makes it large.</summary>
+    private CoordinationState ReadFirstState()
+    {
+        CoordinationState? first = null;
+        Ask();
+        _world.Run(TimeSpan.FromMinutes(1), () => first is not null);
+        return first is { Store.Bytes: 0 } ? first : throw new ViolationException(Linearizability, "the new store is not large and empty");
+
+        void Ask() => _world.Nodes[0].Read(Patience, state =>
+        {
+            first = state is { IsLarge: true } ? state : null;
+            if (first is null)
+            {
+                _world.After(TimeSpan.FromMilliseconds(10), Ask);
+            }
+        });
     }
 
     private void Think(CoordinationNode node, ReadAnswer? known) => _world.After(_world.Between(0, 0.3), () => node.Receive(() => Act(node, known)));

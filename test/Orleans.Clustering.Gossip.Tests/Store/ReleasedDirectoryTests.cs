@@ -27,6 +27,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     public async Task Full_store_opens_whole_grows_past_its_limit_and_opens_again()
     {
         var stored = Unpack("09ecb2bd");
+        Assert.Equal((1, 1), (VersionOf(""), VersionOf("coordination")));
         Assert.Equal(["reminder", "state", "lock", "entry"], stored.Select(static line => line.Split(' ')[0]).Distinct());
         var token =
             long.Parse(stored.Single(static line => line.StartsWith("lock held ", StringComparison.Ordinal)).Split(' ')[2], CultureInfo.InvariantCulture);
@@ -45,7 +46,6 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
             await Awaiting.UntilAsync(async () => await silo.Node.Store.GetAsync(StoredSilo.Expiring, Token) is null);
             Assert.Equal(8, await silo.Node.Store.IncrementAsync("counter", 1, Token));
-            Assert.Equal((1, 1), (VersionOf(""), VersionOf("coordination"))); // a rollback is still possible
 
             await silo.GrowAsync();
             grown = await silo.DescribeAsync();
