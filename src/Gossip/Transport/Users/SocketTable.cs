@@ -23,10 +23,14 @@ internal static class SocketTable
     private const int UserColumn = 7;
     private const int InodeColumn = 9;
 
-    /// <summary>Reads the TCP sockets, first those of IPv4. The kernel needs milliseconds for each list, so stop early.</summary>
-    public static IEnumerable<SocketRow> ReadTcp() => Read("tcp").Concat(Read("tcp6"));
+    /// <summary>Reads the TCP sockets with a port at either end, first those of IPv4. The kernel needs milliseconds for each list, so stop early.</summary>
+    public static IEnumerable<SocketRow> ReadTcp(int port)
+    {
+        var portText = string.Create(CultureInfo.InvariantCulture, $":{port:X4} ");
+        return ReadLines("tcp").Concat(ReadLines("tcp6")).Where(line => line.Contains(portText, StringComparison.Ordinal)).Select(Parse);
+    }
 
-    public static IEnumerable<SocketRow> ReadUdp() => Read("udp").Concat(Read("udp6"));
+    public static IEnumerable<SocketRow> ReadUdp() => ReadLines("udp").Concat(ReadLines("udp6")).Select(Parse);
 
     public static SocketRow Parse(string line)
     {
@@ -38,12 +42,12 @@ internal static class SocketTable
     public static IPEndPoint WithoutMapping(IPEndPoint endpoint) =>
         endpoint.Address.IsIPv4MappedToIPv6 ? new(endpoint.Address.MapToIPv4(), endpoint.Port) : endpoint;
 
-    private static IEnumerable<SocketRow> Read(string name)
+    private static IEnumerable<string> ReadLines(string name)
     {
         var path = $"/proc/self/net/{name}";
         foreach (var line in File.Exists(path) ? File.ReadLines(path).Skip(1) : [])
         {
-            yield return Parse(line);
+            yield return line;
         }
     }
 

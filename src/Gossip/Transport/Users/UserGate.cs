@@ -108,7 +108,7 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
     {
         for (var reading = 0; reading < Readings; reading++)
         {
-            if (SocketTable.ReadTcp().FirstOrDefault(isPeer) is { } row)
+            if (SocketTable.ReadTcp(peer.Port).FirstOrDefault(isPeer) is { } row)
             {
                 return IsTrusted(row, peer);
             }
