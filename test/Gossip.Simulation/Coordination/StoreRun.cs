@@ -68,7 +68,7 @@ internal sealed class StoreRun
     {
         _world.Start();
         _world.Run(TimeSpan.FromMinutes(1), () => _world.Nodes.TrueForAll(static node => !node.Engine.HistoryId.IsNone));
-        var start = ReadFirstState();
+        var start = AwaitFirstState();
         beginFaults();
         foreach (var node in _world.Nodes)
         {
@@ -83,21 +83,14 @@ internal sealed class StoreRun
     }
 
     /// <summary>The coordinator gives a new store its first version when it makes it large.</summary>
-    private CoordinationState ReadFirstState()
+    private CoordinationState AwaitFirstState()
     {
-        CoordinationState? first = null;
-        Ask();
-        _world.Run(TimeSpan.FromMinutes(1), () => first is not null);
-        return first is { Store.Bytes: 0 } ? first : throw new ViolationException(Linearizability, "the new store is not large and empty");
+        _world.Nodes[0].Write(new WriteStore([], []), Patience, static _ => { }); // changes nothing, but needs a coordinator
+        _world.Run(TimeSpan.FromMinutes(1), () => FindLarge() is not null);
+        return FindLarge() is { Store.Bytes: 0 } first ? first : throw new ViolationException(Linearizability, "the new store is not large and empty");
 
-        void Ask() => _world.Nodes[0].Read(Patience, state =>
-        {
-            first = state is { IsLarge: true } ? state : null;
-            if (first is null)
-            {
-                _world.After(TimeSpan.FromMilliseconds(10), Ask);
-            }
-        });
+        CoordinationState? FindLarge() =>
+            _world.Nodes.Select(node => _world.Bug.StateOf(node.Engine.Known?.State)).FirstOrDefault(static state => state is { IsLarge: true });
     }
 
     private void Think(CoordinationNode node, ReadAnswer? known) => _world.After(_world.Between(0, 0.3), () => node.Receive(() => Act(node, known)));
