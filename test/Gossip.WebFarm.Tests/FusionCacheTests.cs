@@ -64,6 +64,30 @@ public sealed class FusionCacheTests
         await cluster.UntilAsync(() => received.ToHashSet().Count == 3, cancellationToken: Token);
     }
 
+    /// <summary>A lane repeats what was lost, but not what was refused.</summary>
+    [Fact]
+    public async Task Bursts_of_two_nodes_beyond_the_queue_of_a_slow_one_arrive_whole()
+    {
+        const int Burst = 4000;
+        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
+        using var meter = new Meter("fusion");
+        using var other = new NotificationBus(cluster["c"], cluster["c"].Messages, meter, NullLogger.Instance, cluster.Time);
+        using var sender = new NotificationBus(cluster["a"], cluster["a"].Messages, meter, NullLogger.Instance, cluster.Time);
+        using var receiver = new NotificationBus(cluster["b"], cluster["b"].Messages, meter, NullLogger.Instance, cluster.Time);
+        ConcurrentDictionary<int, bool> received = [];
+        receiver.Subscribe(this, "prices", async bytes =>
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(100), cluster.Time, Token);
+            received[BitConverter.ToInt32(bytes)] = true;
+        });
+
+        var publishing = Enumerable.Range(0, Burst)
+            .Select(number => (number % 2 == 0 ? sender : other).PublishAsync("prices", BitConverter.GetBytes(number), Token));
+        await cluster.RunAsync(Task.WhenAll(publishing), Token);
+
+        await cluster.UntilAsync(() => received.Count == Burst, cancellationToken: Token);
+    }
+
     [Fact]
     public async Task Node_that_was_cut_off_gets_the_notifications_that_it_missed()
     {
