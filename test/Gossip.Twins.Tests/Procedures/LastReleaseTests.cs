@@ -21,7 +21,7 @@ public sealed class LastReleaseTests
         updated = hasNever ? updated.WithNever() : updated;
         updated = hasMinVoters ? updated.WithMinVoters() : updated;
         var released = updated with { Program = await ReleasedSource.BuildAsync(ReleasedSource.Last, "Gossip.SiloProgram") };
-        await (hasNever ? silos.InitializeAsync(released) : silos.StartAsync(released));
+        await silos.InitializeAsync(released);
         await silos[0].ExpectAsync(Verb.RegisterReminders, ShopProtocol.Grains);
         var writes = 0;
 
