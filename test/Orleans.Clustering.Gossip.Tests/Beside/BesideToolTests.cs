@@ -113,6 +113,9 @@ public sealed class BesideToolTests : IAsyncDisposable
         await victim.FallSilentAsync();
         await nodes.KillAsync(victim);
         await Awaiting.UntilAsync(() => witness.View.Find(victim.Id)?.State == MemberState.Dead);
+
+        // Until the silo has read Orleans' table again, the victim may be listed there, and counts as silent.
+        await Awaiting.UntilAsync(async () => await witness.Messages.HostLink.FindSilentSilosAsync(Token) is []);
         Assert.Matches("PROBLEM  member .*It is dead", await RunAsync(silos[0], "doctor", exitCode: 1));
         Assert.Matches($"Dead +{address}", await RunAsync(silos[0], "silos"));
 
