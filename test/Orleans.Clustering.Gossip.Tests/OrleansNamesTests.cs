@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>The names of Orleans that the provider matches as text, and that no other test pins. docs/internals/silos.md#names-of-orleans lists all.</summary>
+/// <summary>The names of Orleans that the provider matches as text, and that no other test pins. ARCHITECTURE.md#names-of-orleans lists all.</summary>
 public sealed class OrleansNamesTests
 {
     [Theory]

@@ -1,6 +1,6 @@
 namespace Gossip.Silos;
 
-/// <summary>Decides the state of a silo. Pure. The rows are those of "Which silo serves" in docs/internals/architecture.md.</summary>
+/// <summary>Decides the state of a silo. Pure. The rows are those of "Which silo serves" in ARCHITECTURE.md.</summary>
 internal static class SiloRule
 {
     /// <param name="announced">The state that the silo itself has announced: see <see cref="SiloSignals"/>.</param>

@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Architecture;
 
 /// <summary>
-/// A module is a folder of <c>src/Gossip</c>. The table in <c>docs/internals/architecture.md</c> lists the modules that each module may use, and these tests
+/// A module is a folder of <c>src/Gossip</c>. The table in <c>ARCHITECTURE.md</c> lists the modules that each module may use, and these tests
 /// compare it with the source. A type belongs to the module of its file.
 /// </summary>
 [Slow]
@@ -35,7 +35,7 @@ public sealed partial class ModuleDependencyTests
         foreach (var tree in compilation.SyntaxTrees.Where(tree => tree.FilePath.Length > 0))
         {
             var module = ModuleOf(tree);
-            Assert.True(allowed.TryGetValue(module, out var mayUse), $"docs/internals/architecture.md has no row for the module '{module}' of {FileOf(tree)}.");
+            Assert.True(allowed.TryGetValue(module, out var mayUse), $"ARCHITECTURE.md has no row for the module '{module}' of {FileOf(tree)}.");
             SemanticModel? model = null;
             foreach (var name in tree.GetRoot(Token).DescendantNodes().OfType<SimpleNameSyntax>())
             {
@@ -61,14 +61,14 @@ public sealed partial class ModuleDependencyTests
     private static Dictionary<string, string[]> ReadTable()
     {
         var allowed = new Dictionary<string, string[]>();
-        var table = RepositoryFile.Read("docs", "internals", "architecture.md").Split("| Module | Holds | May use |\n")[1].Split("\n\n")[0];
+        var table = RepositoryFile.Read("ARCHITECTURE.md").Split("| Module | Holds | May use |\n")[1].Split("\n\n")[0];
         foreach (var row in table.Split('\n').Skip(1))
         {
             var cells = row.Split('|', StringSplitOptions.TrimEntries);
             string[] mayUse = cells[3] == "all above" ? [.. allowed.Keys] : [.. Quoted().Matches(cells[3]).Select(static name => name.Value)];
             Assert.All(
                 mayUse,
-                used => Assert.True(allowed.ContainsKey(used), $"docs/internals/architecture.md: {cells[1]} may use '{used}', which is not above it."));
+                used => Assert.True(allowed.ContainsKey(used), $"ARCHITECTURE.md: {cells[1]} may use '{used}', which is not above it."));
             allowed.Add(cells[1].Trim('`'), mayUse);
         }
 

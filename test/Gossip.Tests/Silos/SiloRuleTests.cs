@@ -9,7 +9,7 @@ public sealed class SiloRuleTests
     [Fact]
     public void Rule_agrees_with_the_table_of_the_manual_for_all_inputs()
     {
-        var table = RepositoryFile.Read("docs", "internals", "architecture.md")
+        var table = RepositoryFile.Read("ARCHITECTURE.md")
             .Split("| The silo announces | Orleans lists it as | State |\n")[1]
             .Split("\n\n")[0];
         var rows =

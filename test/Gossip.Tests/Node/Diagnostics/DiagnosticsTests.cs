@@ -122,12 +122,13 @@ public sealed partial class DiagnosticsTests
         listener.Start();
         await using var cluster = await LocalCluster.StartAsync(1); // some instruments appear at the start
 
-        var documented = RepositoryFile.Read("docs", "operations", "monitoring.md").Split("| Metric | Meaning |\n|---|---|\n")[1].Split("\n\n")[0]
-            .Split('\n').Select(static row => row.Split('|', StringSplitOptions.TrimEntries)).Select(static cells => $"{cells[1]} {cells[2]}");
-        Assert.Equal(
-            metrics.Values.OrderBy(static metric => metric.Name, StringComparer.Ordinal)
-                .Select(static metric => $"`{metric.Name}` {metric.Description!.TrimEnd('.')}"),
-            documented);
+        var page = RepositoryFile.Read("docs", "operations", "monitoring.md");
+        var named = page.Split("what their names say:\n\n")[1].Split("\n\n")[0].Split('`').Where(static (_, index) => index % 2 == 1);
+        var explained = RepositoryFile.ReadTable("docs/operations/monitoring.md", "| Metric | Meaning |")
+            .ToDictionary(static cells => cells[0].Trim('`'), static cells => cells[1]);
+        Assert.Equal(metrics.Keys.Order(StringComparer.Ordinal), named.Concat(explained.Keys).Order(StringComparer.Ordinal));
+        Assert.All(explained, row => Assert.Equal(metrics[row.Key].Description!.TrimEnd('.'), row.Value));
+        Assert.All(metrics.Values, static metric => Assert.NotEmpty(metric.Description!));
         Assert.All(metrics.Values, static metric =>
             Assert.Equal(metric.Name.Split('.')[^1] is "duration" or "age" || metric.Name == "gossip.locks.waited", metric.Unit == "s"));
         Assert.All(
