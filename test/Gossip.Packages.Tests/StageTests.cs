@@ -43,7 +43,7 @@ public sealed partial class StageTests
         var listed = NamesIn(StageList());
 
         Assert.Empty(ReadRows().Select(static row => row.Name).Except(called));
-        Assert.Equal(NamesIn(StageFunction()).Except(["engine", "tools"]), listed);
+        Assert.Equal(NamesIn(StageFunction()).Except(["engine", "programs", "tools"]), listed);
         Assert.Empty(listed.Except(NamesIn(PlayedStages())));
     }
 
