@@ -34,6 +34,22 @@ public sealed class SickNodeTests
         Assert.Single(script.Presence("b").List(group: "red"));
     }
 
+    /// <summary>Lanes repeat only what the network has lost, so the outbox needs retries of its own.</summary>
+    [Fact]
+    public async Task Batch_that_the_other_node_fails_to_take_arrives_later_and_in_order()
+    {
+        await using var script = await HubScript.StartAsync("ab");
+        var client = await script.ConnectAsync("b");
+        var failures = 0;
+        script.Cluster["b"].Messages.Use((message, next, token) => failures++ < 2 ? throw new IOException("not now") : next(message, token));
+
+        await script.RunAsync(script["a"].SendConnectionAsync(client.Id, "first", [], Token));
+        await script.Cluster.UntilAsync(() => failures > 0, cancellationToken: Token);
+        await script.RunAsync(script["a"].SendConnectionAsync(client.Id, "second", [], Token));
+
+        Assert.Equal("first second", await script.ReceivedAsync("a", client));
+    }
+
     [Fact]
     public async Task Removal_during_a_partition_holds_when_it_heals()
     {
