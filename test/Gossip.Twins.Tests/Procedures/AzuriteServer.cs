@@ -25,7 +25,7 @@ internal static class AzuriteServer
             echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet
             nft 'table ip azurite { chain incoming { type nat hook prerouting priority -100; tcp dport {{Port}} dnat to 127.0.0.1; }; }'
             """);
-        await process.WhenAsync("successfully started");
+        await process.WhenAsync("successfully listens");
         return $"DefaultEndpointsProtocol=http;AccountName=shop;AccountKey={key};TableEndpoint=http://{router.Address}:{Port}/shop";
     }
 }
