@@ -30,9 +30,11 @@ public sealed class DataDirectoriesPageTests
         Array.ForEach(struck, static silo => silo.Mount());
         await struck.LaunchAsync(release);
         await silos.WaitForHealthAsync();
-        await silos[2].ExpectAsync(Verb.Increment, 2);
 
-        await struck.CrashAsync();
+        // A write needs only two disks. With one silo down, the survivor's is among them, although it has lagged.
+        await struck[0].CrashAsync();
+        await silos[2].ExpectAsync(Verb.Increment, 2);
+        await struck[1].CrashAsync();
         Array.ForEach(struck, static silo => silo.MoveDataAway());
         await struck.LaunchAsync(release);
         await WaitForHealthTextAsync(silos[2], "volumes are mounted");
