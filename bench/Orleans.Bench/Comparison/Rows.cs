@@ -5,7 +5,7 @@ using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Comparison;
 
-/// <summary>Measures silos beside Microsoft's Redis clustering. The two sides take turns.</summary>
+/// <summary>Measures silos beside Microsoft's Redis clustering. The two sides of a row take turns, and the failures run side by side.</summary>
 internal sealed class Rows(int runs, CancellationToken cancellationToken)
 {
     private const int FailingSilos = 4;
@@ -18,6 +18,9 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
 
     /// <summary>How long a container's address outlasts its process.</summary>
     private static readonly TimeSpan ContainerRemoval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>How long no other cluster starts or fails after a failure. One that lasts longer waits for Orleans' probes.</summary>
+    private static readonly TimeSpan Undisturbed = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan RecommendedDeathVotes = TimeSpan.FromSeconds(3);
 
@@ -41,25 +44,25 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
 
     public static string[] Names { get; } = [.. Failures.Keys, "others", "beside-others", "start", "tag"];
 
-    public async Task<int> MeasureAsync(IEnumerable<string> names)
+    public async Task<int> MeasureAsync(string[] names)
     {
         Console.WriteLine("| What | here | peer | ratio |\n|---|---:|---:|---:|");
-        foreach (var name in names)
+        using var processors = new Processors(cancellationToken);
+        await Task.WhenAll(names.Except(["start", "tag"], StringComparer.Ordinal).Select(name => CompareFailureAsync(name, processors)));
+        if (names.Contains("start", StringComparer.Ordinal))
         {
-            await (name switch
-            {
-                "start" => CompareAsync("ten silos start, until each sees all as active, s", (isPeer, _) => StartAsync(isPeer)),
-                "others" or "beside-others" => CompareAsync(
-                    $"{name}, failed of 3000 calls that do not need the lost host", (isPeer, run) => CountFailedCallsAsync(name != "others", isPeer, run)),
-                "tag" => MessageRows.MeasureAsync(runs * RoundsOfEachRun, cancellationToken),
-                _ => CompareAsync($"{name}, until all grains answer, s", (isPeer, run) => MeasureFailureAsync(Failures[name], isPeer, run)),
-            });
+            await CompareAsync("ten silos start, until each sees all as active, s", (isPeer, _) => StartAsync(isPeer));
         }
 
-        return 0;
+        return names.Contains("tag", StringComparer.Ordinal) ? await MessageRows.MeasureAsync(runs * RoundsOfEachRun, cancellationToken) : 0;
     }
 
-    private async Task<double> MeasureFailureAsync(FailureRow row, bool isPeer, int run)
+    private Task CompareFailureAsync(string name, Processors processors) => Failures.TryGetValue(name, out var row)
+        ? CompareAsync($"{name}, until all grains answer, s", (isPeer, run) => MeasureFailureAsync(row, isPeer, run, processors))
+        : CompareAsync(
+            $"{name}, failed of 3000 calls that do not need the lost host", (isPeer, run) => CountFailedCallsAsync(name != "others", isPeer, run, processors));
+
+    private async Task<double> MeasureFailureAsync(FailureRow row, bool isPeer, int run, Processors processors)
     {
         var victim = run % (FailingSilos - 1); // each voter in turn
         await using var site = await Site.CreateAsync();
@@ -67,31 +70,43 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
         site.DeathVotesAfter = hasDeathVotes ? RecommendedDeathVotes : null;
         site.IgnoresConnections = row.IgnoresConnections && !hasDeathVotes;
         site.AddsGossip = row.KeepsRedis && !isPeer;
-        await site.StartAsync(FailingSilos, usesRedis: row.KeepsRedis || isPeer, victim, cancellationToken);
-        var caller = site.Silos[^1];
-        if (await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains) != FailingSilos)
+        var silosWithGrains = await processors.UseAsync(Timeout.InfiniteTimeSpan, async () =>
+        {
+            await site.StartAsync(FailingSilos, usesRedis: row.KeepsRedis || isPeer, victim, cancellationToken);
+            return await site.Silos[^1].AskAsync<int>(Verb.CallAll, cancellationToken, Grains);
+        });
+        if (silosWithGrains != FailingSilos)
         {
             throw new InvalidOperationException("A silo got no grain, so its failure would show nothing. Measure again.");
         }
 
         await RestAsync();
-        var clock = Stopwatch.StartNew();
-        await InflictAsync(row.Failure, site, site.Silos[victim]);
-        await caller.AskAsync<int>(Verb.CallAll, cancellationToken, Grains);
-        return clock.Elapsed.TotalSeconds;
+        return await processors.UseAsync(Undisturbed, async () =>
+        {
+            var clock = Stopwatch.StartNew();
+            await InflictAsync(row.Failure, site, site.Silos[victim]);
+            await site.Silos[^1].AskAsync<int>(Verb.CallAll, cancellationToken, Grains);
+            return clock.Elapsed.TotalSeconds;
+        });
     }
 
-    private async Task<double> CountFailedCallsAsync(bool keepsRedis, bool isPeer, int run)
+    private async Task<double> CountFailedCallsAsync(bool keepsRedis, bool isPeer, int run, Processors processors)
     {
         var victim = run % (FailingSilos - 1);
         await using var site = await Site.CreateAsync();
         site.AddsGossip = keepsRedis && !isPeer;
-        await site.StartAsync(FailingSilos, usesRedis: keepsRedis || isPeer, victim, cancellationToken);
-        var caller = site.Silos[^1];
-        await caller.AskAsync<int>(Verb.PrepareBystanders, cancellationToken, await site.Silos[victim].AskAsync<string>(Verb.Address, cancellationToken));
+        await processors.UseAsync(Timeout.InfiniteTimeSpan, async () =>
+        {
+            await site.StartAsync(FailingSilos, usesRedis: keepsRedis || isPeer, victim, cancellationToken);
+            var address = await site.Silos[victim].AskAsync<string>(Verb.Address, cancellationToken);
+            return await site.Silos[^1].AskAsync<int>(Verb.PrepareBystanders, cancellationToken, address);
+        });
         await RestAsync();
-        await InflictAsync(Failure.LostHost, site, site.Silos[victim]);
-        var failed = await caller.AskAsync<List<FailedCall>>(Verb.CallBystanders, cancellationToken);
+        var failed = await processors.UseAsync(Undisturbed, async () =>
+        {
+            await InflictAsync(Failure.LostHost, site, site.Silos[victim]);
+            return await site.Silos[^1].AskAsync<List<FailedCall>>(Verb.CallBystanders, cancellationToken);
+        });
         var kinds = failed.GroupBy(static call => call.Kind, StringComparer.Ordinal)
             .Select(static kind => string.Create(CultureInfo.InvariantCulture, $"{kind.Key} {kind.Count()}, until {kind.Last().Second:0.0} s"));
         await Console.Error.WriteLineAsync(string.Join("; ", kinds));
@@ -137,7 +152,7 @@ internal sealed class Rows(int runs, CancellationToken cancellationToken)
             ours.Add(await measure(false, run));
             theirs.Add(await measure(true, run));
             var load = (await File.ReadAllTextAsync("/proc/loadavg", cancellationToken)).Split(' ')[0];
-            await Console.Error.WriteLineAsync($"run {run + 1}: {Format(ours[^1])} and {Format(theirs[^1])}, at a load of {load}");
+            await Console.Error.WriteLineAsync($"{what}, run {run + 1}: {Format(ours[^1])} and {Format(theirs[^1])}, at a load of {load}");
         }
 
         var ratio = Deaths.Median([.. ours.Zip(theirs, static (one, other) => one / other)]);
