@@ -23,8 +23,15 @@ internal sealed class NetworkSite(WriteTarget target, CancellationToken cancella
         string[] seeds = [.. Enumerable.Range(0, Hosts).Select(static host => $"{ImpairedNetwork.AddressOf(host)}:11511")];
         foreach (var (host, settings) in SiloGroup.Settings(Hosts).Index())
         {
-            var directory = Path.Combine(_data.FullName, settings.Name);
-            _silos.Add(SiloProcess.Start(settings with { Network = _network.Hosts[host].Name, Address = seeds[host], Seeds = seeds, Key = key, DataDirectory = directory }));
+            _silos.Add(SiloProcess.Start(settings with
+            {
+                Network = _network.Hosts[host].Name,
+                Address = seeds[host],
+                Seeds = seeds,
+                Key = key,
+                DataDirectory = Path.Combine(_data.FullName, settings.Name),
+                AcceptsLoss = true,
+            }));
             if (target == WriteTarget.Etcd)
             {
                 StartEtcd(host);

@@ -25,6 +25,9 @@ internal sealed record SiloSettings(
     /// <summary>The data directory of a silo that keeps the table, or null.</summary>
     public string? DataDirectory { get; init; }
 
+    /// <summary>Whether <see cref="DataDirectory"/> may be in memory.</summary>
+    public bool AcceptsLoss { get; init; }
+
     /// <summary>Whether Orleans' <c>EnableConnectionLivenessCheck</c> is off, which makes its probes quicker.</summary>
     public bool IgnoresConnections { get; init; }
 

@@ -135,6 +135,7 @@ internal static class SiloHost
     {
         options.BindAddress = settings.Address;
         options.Table!.DataDirectory = settings.DataDirectory;
+        options.Table.AcceptLoss = settings.AcceptsLoss;
         options.Table.Founding = global::Gossip.TableFounding.Seeds;
         options.Tags.Add(PriceSender.Tag);
         Array.ForEach(settings.Seeds, options.Seeds.Add);
