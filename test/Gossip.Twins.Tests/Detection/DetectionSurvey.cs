@@ -5,7 +5,7 @@ namespace Gossip.Twins.Tests;
 
 /// <summary>
 /// Measures what each <see cref="DetectionSetup"/> gains and costs, on equal clusters of three silos and five clients. It prints the figures of
-/// docs/reference/performance.md. <c>GOSSIP_SURVEY</c> chooses the rows, such as <c>Alone,3s Beside,defaults</c>.
+/// bench/README.md. <c>GOSSIP_SURVEY</c> chooses the rows, such as <c>Alone,3s Beside,defaults</c>.
 /// </summary>
 [Long]
 public sealed class DetectionSurvey
