@@ -29,6 +29,9 @@ internal enum Need
 /// <param name="RunAsync">Prepares the job, measures it, and removes what it has made.</param>
 internal sealed record Job(string Name, int Size, Need Need, Way[] Ways, Func<Site, int, Task<Cost>> RunAsync)
 {
+    /// <summary>The largest size of which ten times still fit the library's limits. A scale stops there.</summary>
+    public int MaxSize { get; init; } = int.MaxValue;
+
     public static Way[] OfNodes { get; } = [Way.Library, Way.Tls, Way.Silo, Way.Client, Way.Beside];
 
     public static IEnumerable<Job> All => [.. MessageJobs.All, .. StoreJobs.All, .. LockJobs.All, .. GrainJobs.All, .. WebJobs.All, .. ToolJobs.All];

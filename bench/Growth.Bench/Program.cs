@@ -32,7 +32,7 @@ foreach (var way in ways.Count == 0 ? Enum.GetValues<Way>() : ways.Select(static
     await site.StartAsync();
     foreach (var job in jobs.Where(job => job.Ways.Contains(way)))
     {
-        rows.Add(await Row.MeasureAsync(job, site, Math.Max((int)(job.Size * scale), 1)).WaitAsync(TimeSpan.FromMinutes(2)));
+        rows.Add(await Row.MeasureAsync(job, site, Math.Clamp((int)(job.Size * scale), 1, job.MaxSize)).WaitAsync(TimeSpan.FromMinutes(2)));
         Console.WriteLine(rows[^1]);
     }
 }

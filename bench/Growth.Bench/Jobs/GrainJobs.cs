@@ -12,7 +12,7 @@ internal static class GrainJobs
     public static IEnumerable<Job> All =>
     [
         new("register N reminders, and read them all", 900, Need.Linear, OfSilos, RemindAsync),
-        new("save and read a state of N records 20 times", 450, Need.Linear, OfSilos, SaveAsync),
+        new("save and read a state of N records 20 times", 450, Need.Linear, OfSilos, SaveAsync) { MaxSize = 900 },
     ];
 
     private static async Task<Cost> RemindAsync(Site site, int size)

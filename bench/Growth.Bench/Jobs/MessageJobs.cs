@@ -12,8 +12,8 @@ internal static class MessageJobs
     [
         new("20 requests with N records", 700, Need.Linear, OfNodes, RequestListsAsync),
         new("N requests at once", 1100, Need.Linear, OfNodes, RequestAtOnceAsync),
-        new("500 sends by tag, beside N tags and keys", 45, Need.Flat, OfNodes, SendByTagAsync),
-        new("500 updates of metadata, beside N tags and keys", 45, Need.Flat, [Way.Library, Way.Silo], UpdateMetadataAsync),
+        new("500 sends by tag, beside N tags and keys", 45, Need.Flat, OfNodes, SendByTagAsync) { MaxSize = 45 },
+        new("500 updates of metadata, beside N tags and keys", 45, Need.Flat, [Way.Library, Way.Silo], UpdateMetadataAsync) { MaxSize = 45 },
         new("subscribe to N topics", 350, Need.Linear, OfNodes, SubscribeAsync),
         new("500 publications, beside N topics", 350, Need.Flat, OfNodes, PublishAsync),
         new("a stream of N times 64 KiB", 130, Need.Linear, OfNodes, StreamAsync),
