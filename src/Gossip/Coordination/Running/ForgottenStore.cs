@@ -18,9 +18,9 @@ internal static class ForgottenStore
 
         return present.Count > 0 || voters.Acceptors.All(voter => peers.GetValueOrDefault(voter.Node) is { HasLeftWithoutStorage: true });
 
-        // A successor waits for the old locks by itself.
+        // A successor waits for the old locks by itself. A voter of a new store grants locks before gossip has brought its notice.
         bool MayHaveStore(AgreementPeer peer) => peer.Notice is { HistoryId: var known }
             ? known.Incarnation == store.Incarnation || known.Ordinal > store.Ordinal
-            : peer.TableNotice is null;
+            : peer.TableNotice is null || peer.MayHaveUnopenedCopy(voters);
     }
 }
