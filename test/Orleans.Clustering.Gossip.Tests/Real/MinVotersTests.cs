@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Concurrency;
 using Orleans.Configuration;
 using Orleans.Placement;
 using Samples;
@@ -30,6 +31,12 @@ public sealed class MinVotersTests : IAsyncDisposable
         Task EditAsync(string text, TimeSpan delay);
 
         Task<string?> ReadAsync();
+    }
+
+    internal interface ILocalDraft : IGrainWithIntegerKey
+    {
+        /// <inheritdoc cref="IDraft.EditAsync"/>
+        Task EditAsync(string text, TimeSpan delay);
     }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -62,9 +69,10 @@ public sealed class MinVotersTests : IAsyncDisposable
         await using var held = await last.Get<GossipNode>().Locks.AcquireAsync("job", cancellationToken: Token);
         await StopAsync(silos[0]);
 
-        // About half of these grains are in the directory of the last silo, and stay active until it stops.
+        // The next stop deactivates the grains in that silo's share of the directory, which may be all. A stateless worker is in none.
         var work = TimeSpan.FromSeconds(4);
         await Task.WhenAll(Enumerable.Range(0, 30).Select(key => DraftOn(last, key).EditAsync("unsaved", work)));
+        await last.Get<IGrainFactory>().GetGrain<ILocalDraft>(0).EditAsync("unsaved", work);
         await StopAsync(silos[1]);
 
         var error = await Assert.ThrowsAsync<CoordinationUnavailableException>(() => last.Get<IGossipStore>().SetAsync("alone", 1, Token));
@@ -180,7 +188,12 @@ public sealed class MinVotersTests : IAsyncDisposable
     }
 
     [PreferLocalPlacement]
-    internal sealed class Draft([PersistentState("text", Storage)] IPersistentState<DraftState> state) : Grain, IDraft
+    internal sealed class Draft([PersistentState("text", Storage)] IPersistentState<DraftState> state) : SavingGrain(state), IDraft;
+
+    [StatelessWorker(maxLocalWorkers: 1, removeIdleWorkers: false)]
+    internal sealed class LocalDraft([PersistentState("text", Storage)] IPersistentState<DraftState> state) : SavingGrain(state), ILocalDraft;
+
+    internal abstract class SavingGrain(IPersistentState<DraftState> state) : Grain
     {
         private TimeSpan? _delay;
 
