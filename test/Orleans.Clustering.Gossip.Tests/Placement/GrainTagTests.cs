@@ -45,6 +45,10 @@ public sealed class GrainTagTests : IAsyncDisposable
         await _cluster.StartAsync(4);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(silo => _cluster.TagAsync(silo, "render")));
 
+        // The strategy skips a silo whose statistics it lacks, and of two silos always takes the same. Its first use makes sure that it listens.
+        await _cluster.FindAsync(_cluster.New<RenderTally>(1));
+        await _cluster[0].Get<IGrainFactory>().GetGrain<IManagementGrain>(0).ForceRuntimeStatisticsCollection([_cluster[0].Address()], Token);
+
         var used = await _cluster.FindAsync(_cluster.New<RenderTally>(60));
 
         Assert.DoesNotContain(0, used);
