@@ -51,6 +51,41 @@ public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateS
         Assert.Equal(("none", "guest"), (new Profile().Contact.Mail, Assert.Single(new Profile().Roles)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void View_of_a_stored_collection_does_not_empty_it(bool isWrittenBy013)
+    {
+        var state = new WithViews { Orders = new(["tea", "milk"]), Lines = [new() { Text = "rice" }] };
+
+        var read = storage.Read<WithViews>(isWrittenBy013 ? storage.OfOrleans.Serialize(state) : storage.Write(state));
+
+        Assert.Equal(["tea", "milk"], read.Orders);
+        Assert.Equal("rice", Assert.Single(read.Lines).Text);
+    }
+
+    [Fact]
+    public void Static_list_that_a_getter_returns_is_not_changed()
+    {
+        var stored = storage.OfOrleans.Serialize(new WithViews { Region = "north" }).ToString().Replace("oslo", "rome", StringComparison.Ordinal);
+
+        storage.Read<WithViews>(new(stored));
+
+        Assert.Equal(["oslo"], WithViews.CitiesByRegion["north"]);
+    }
+
+    [Fact]
+    public void Private_list_is_filled_through_the_getters_that_lead_to_it()
+    {
+        var state = new WithPrivateParts();
+        state.Nested.Add("tea");
+        state.Wrapped.Add("milk");
+
+        var read = storage.Read<WithPrivateParts>(storage.OfOrleans.Serialize(state));
+
+        Assert.Equal(["tea", "milk"], [.. read.Nested, .. read.Wrapped]);
+    }
+
     [Fact]
     public void Collection_without_a_setter_keeps_what_its_constructor_has_arranged()
     {
@@ -279,6 +314,39 @@ public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateS
 
         [JsonConverter(typeof(OtherReverser))]
         public string Card { get => _number; set => _number = value; }
+    }
+
+    internal sealed class WithViews
+    {
+        public static Dictionary<string, List<string>> CitiesByRegion { get; } = new() { [""] = [], ["north"] = ["oslo"] };
+
+        /// <summary>It comes first, so it has the first mention of each line.</summary>
+        public IReadOnlyList<Line> Shown => Lines;
+
+        public List<Line> Lines { get; set; } = [];
+
+        public Queue<string> Orders { get; set; } = [];
+
+        public IReadOnlyCollection<string> Waiting => Orders;
+
+        public string Region { get; set; } = "";
+
+        public List<string> Cities => CitiesByRegion[Region];
+
+        internal sealed class Line
+        {
+            public string Text { get; set; } = "";
+        }
+    }
+
+    internal sealed class WithPrivateParts
+    {
+        private readonly Lazy<List<string>> _nested = new();
+        private readonly List<string> _items = [];
+
+        public List<string> Nested => _nested.Value;
+
+        public Collection<string> Wrapped => new(_items);
     }
 }
 

@@ -10,6 +10,10 @@ internal static class Initializers
     /// <summary>An initializer's objects can form a cycle.</summary>
     private const int MaxDepth = 4;
 
+    private static readonly MethodInfo CloneMethod = typeof(object).GetMethod(nameof(MemberwiseClone), ValueLayout.Declared)!;
+
+    public static object Clone(object value) => CloneMethod.Invoke(value, null)!;
+
     /// <summary>Returns null if the class needs arguments, or its constructor throws.</summary>
     public static object? TryCreate(Type type)
     {
@@ -63,7 +67,7 @@ internal static class Initializers
 
     private static bool IsViewOf(object? other, object part) => other is IEnumerable and not string && ValuesOfFields(other).Contains(part);
 
-    private static IEnumerable<object?> ValuesOfFields(object value)
+    public static IEnumerable<object?> ValuesOfFields(object value)
     {
         for (var level = value.GetType(); level is not null; level = level.BaseType)
         {
