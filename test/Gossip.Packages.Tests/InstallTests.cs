@@ -170,6 +170,25 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         Assert.Contains("GOSSIP003: Orleans.Gossip needs MessagePack 3", await project.FailBuildAsync(), StringComparison.Ordinal);
     }
 
+    /// <summary>An empty library stands in for that version.</summary>
+    [Fact]
+    public async Task Orleans_11_fails_the_build()
+    {
+        await workshop.WithPackagesAsync();
+        var feed = workshop.NewFolder();
+        await workshop.SdkAsync(feed, "new", "classlib", "--name", "Microsoft.Orleans.Runtime", "--output", ".", "--no-restore");
+        await workshop.SdkAsync(feed, "pack", "--output", "packages", "-p:Version=11.0.0-preview.1");
+        var folder = workshop.NewFolder();
+        await workshop.SdkAsync(folder, "new", "console", "--name", "App", "--output", ".", "--no-restore");
+        await workshop.SdkAsync(folder, "add", "package", "Orleans.Gossip.Streaming", "--version", workshop.Version, "--no-restore");
+        await workshop.SdkAsync(folder, "add", "package", "Microsoft.Orleans.Runtime", "--version", "11.0.0-preview.1", "--no-restore");
+        await workshop.SdkAsync(folder, "restore", $"-p:RestoreAdditionalProjectSources={Path.Combine(feed, "packages")}");
+
+        var (_, output) = await workshop.TrySdkAsync(folder, "build", "--no-restore");
+
+        Assert.Contains("error GOSSIP004: Orleans.Gossip needs Orleans 10", output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Tool_is_installed_and_runs()
     {
