@@ -2,7 +2,7 @@
 //
 //   dotnet run samples/Script/cluster.cs
 //
-// Outside of this repository, write #:package Orleans.Gossip@0.14.* in place of the next line.
+// Outside of this repository, write #:package Orleans.Gossip@0.15.* in place of the next line.
 #:project ../../src/Gossip
 
 // By default, a script follows the rules of native AOT, where each message type needs a registration.

@@ -14,6 +14,7 @@ using Gossip.Compatibility;
 //   large DIRECTORY           the same with a large store
 //   values DIRECTORY          the same with values in Orleans' format and cookie keys
 //   backup DIRECTORY          prints the contents of a silo's new store and its backup, as text
+//   events DIRECTORY          prints a backup and the files of a store with undelivered events, as text
 switch (args)
 {
     case ["node", var cluster, var key, .. var seeds]:
@@ -44,6 +45,9 @@ switch (args)
         return 0;
     case ["values", var directory]:
         Console.WriteLine(string.Join('\n', await StoredValues.WriteAsync(directory)));
+        return 0;
+    case ["events", var directory]:
+        Console.WriteLine(string.Join('\n', await StoredEvents.WriteAsync(directory)));
         return 0;
 #endif
     default:

@@ -32,7 +32,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
 
     private IReminderTable Reminders => host.Services.GetRequiredService<IReminderTable>();
 
-    public static async Task<StoredSilo> StartAsync(string directory, Action<IServiceCollection>? configure = null)
+    public static async Task<StoredSilo> StartAsync(string directory, Action<IServiceCollection>? configure = null, Action<ISiloBuilder>? more = null)
     {
         var ports = FreePorts.Find(2);
         var host = new HostBuilder().UseOrleans(silo => silo
@@ -44,7 +44,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
                 options.Table = new TableOptions { Founding = TableFounding.Single, DataDirectory = directory, OperationTimeout = TimeSpan.FromMinutes(1) };
             })
             .UseGossipReminders()
-            .AddGossipGrainStorage(Storage)).ConfigureServices(static services => services.AddGossipDistributedCache())
+            .AddGossipGrainStorage(Storage)).UseOrleans(silo => more?.Invoke(silo)).ConfigureServices(static services => services.AddGossipDistributedCache())
             .ConfigureServices(services => configure?.Invoke(services)).Build();
         try
         {

@@ -121,7 +121,7 @@ public sealed class SeveralCardsTests
         {
             if (silo == silos[^1])
             {
-                await client.StopAsync(); // the last silo closes the ports to clients of 0.13
+                await client.StopAsync();
                 await client.StartAsync(clientSettings);
             }
 

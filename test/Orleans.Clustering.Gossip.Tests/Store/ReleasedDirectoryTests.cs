@@ -80,6 +80,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [InlineData("0fecc956")]
     [InlineData("b52b802c")]
     [InlineData("6ca825e8")]
+    [InlineData("b8fd9230")]
     public async Task Values_in_the_format_of_Orleans_and_the_keys_of_a_named_application_open_whole(string commit)
     {
         var cookie = Assert.Single(Unpack(commit)).Split(' ')[1];
@@ -133,10 +134,12 @@ public sealed class ReleasedDirectoryTests : IDisposable
         Assert.Equal([7L, LongText], audit.Read<PlainAudit>().Details.Values); // MessagePack keeps no width of a number
     }
 
-    [Fact]
-    public async Task Value_that_names_its_class_and_a_long_grain_key_open()
+    [Theory]
+    [InlineData("6ca825e8")]
+    [InlineData("b8fd9230")]
+    public async Task Value_that_names_its_class_and_a_long_grain_key_open(string commit)
     {
-        Unpack("6ca825e8");
+        Unpack(commit);
         var cart = new GrainState<List<string>>([]);
 
         await using var silo = await StartAsync(_directory);
@@ -151,6 +154,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
     [Theory]
     [InlineData("b52b802c")]
     [InlineData("6ca825e8")]
+    [InlineData("b8fd9230")]
     public async Task Backup_restores_all_that_its_store_had(string commit)
     {
         var lines = ReadLines($"backup-{commit}.txt");
@@ -161,6 +165,32 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         Assert.Equal(["reminder", "state", "entry"], lines[..^1].Select(static line => line.Split(' ')[0]).Distinct());
         Assert.Equal(lines[..^1], await silo.DescribeAsync(hasVersions: false));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Undelivered_events_arrive_from_a_directory_and_from_a_backup(bool isBackup)
+    {
+        var lines = ReadLines("events-b8fd9230.txt");
+        using var backup = new MemoryStream(Convert.FromBase64String(lines[0].Split(' ')[1]));
+        StoredSilo.Unpack(isBackup ? [] : lines, _directory);
+        var events = new StoredEvents();
+
+        await using var silo = await events.StartAsync(_directory);
+        if (isBackup)
+        {
+            await silo.Node.Store.ImportAsync(backup, Token);
+        }
+
+        await Awaiting.UntilAsync(async () => await silo.Node.Store.ListAsync("orleans/streams/", Token) is []);
+        foreach (var reader in Enumerable.Range(0, StoredEvents.Streams).Select(static key => $"{key}").Append("reader"))
+        {
+            var arrived = events.Arrived.Where(line => line.StartsWith($"{reader} ", StringComparison.Ordinal));
+            Assert.Equal([$"{reader} 0 eve", $"{reader} 1 eve", $"{reader} 2 eve"], arrived);
+        }
+
+        Assert.Equal(new(StoredEvents.Urgency.High), await silo.Node.Store.GetAsync<StoredEvents.Ticket>("ticket", Token));
     }
 
     private sealed record PlainShelf(Dictionary<string, int> Counts);

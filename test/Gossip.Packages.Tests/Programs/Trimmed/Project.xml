@@ -9,7 +9,7 @@
     <TrimmerSingleWarn>false</TrimmerSingleWarn>
   </PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="Orleans.Gossip.DistributedLock;Orleans.Gossip.Protobuf;Orleans.Gossip.Snappy" Version="0.14.*" />
+    <PackageReference Include="Orleans.Gossip.DistributedLock;Orleans.Gossip.Protobuf;Orleans.Gossip.Snappy" Version="0.15.*" />
     <TrimmerRootAssembly Include="Gossip.DistributedLock;Gossip.Protobuf;Gossip.Snappy" />
   </ItemGroup>
 </Project>
