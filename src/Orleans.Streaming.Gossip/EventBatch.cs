@@ -18,6 +18,9 @@ internal sealed class EventBatch : IBatchContainer, IOnDeserialized
     [NonSerialized]
     private Serializer _serializer;
 
+    [NonSerialized]
+    private bool _wasRead;
+
     public EventBatch(StoredBatch stored, EventSequenceTokenV2 token, Serializer serializer)
     {
         _stored = stored;
@@ -29,10 +32,24 @@ internal sealed class EventBatch : IBatchContainer, IOnDeserialized
 
     public StreamSequenceToken SequenceToken => _token;
 
-    public int Depth => _stored.Depth;
+    /// <summary>Whether Orleans has taken the events for an observer.</summary>
+    public bool WasRead => _wasRead;
 
-    public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>() => _serializer.Deserialize<List<object?>>(_stored.Events)!
-        .Select((each, index) => Tuple.Create<T, StreamSequenceToken>((T)each!, _token.CreateSequenceTokenForEvent(_token.EventIndex + index)));
+    /// <summary>The subscribers on one silo share the object that they are sent, so each needs a copy for <see cref="WasRead"/>.</summary>
+    public EventBatch Copy() => new(_stored, _token, _serializer);
+
+    /// <summary>Skips the events of other types. Each event keeps its token.</summary>
+    public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>()
+    {
+        _wasRead = true;
+        foreach (var (index, each) in _stored.ReadEvents(_serializer).Index())
+        {
+            if (each is T || (each is null && default(T) is null))
+            {
+                yield return Tuple.Create<T, StreamSequenceToken>((T)each!, _token.CreateSequenceTokenForEvent(_token.EventIndex + index));
+            }
+        }
+    }
 
     public bool ImportRequestContext()
     {
@@ -41,7 +58,7 @@ internal sealed class EventBatch : IBatchContainer, IOnDeserialized
             RequestContextExtensions.Import(_serializer.Deserialize<Dictionary<string, object>>(_stored.Context));
         }
 
-        Pipelines.EnterDelivery(Depth);
+        Pipelines.EnterDelivery(_stored.Depth);
         return true;
     }
 

@@ -4,8 +4,8 @@ namespace Orleans.Configuration;
 public sealed class GossipStreamOptions
 {
     /// <summary>
-    /// The number of queues that Orleans distributes among the silos: 1 to 8, and 8 by default. It can change at any time, and need not be the same on
-    /// silos and clients.
+    /// The number of queues that silos of version 0.14 share out: 1 to 8, and 8 by default. It matters only in a rollout from that version, in which it
+    /// should keep its value.
     /// </summary>
     public int Queues { get; set; } = Streaming.Gossip.Partitions.Count;
 

@@ -1,11 +1,11 @@
 using System.Globalization;
 using Gossip.Coordination;
+using Orleans.Configuration;
+using Orleans.Streams;
 
 namespace Orleans.Streaming.Gossip;
 
-/// <summary>
-/// The queues that a provider has in the store. Their number is fixed, and Orleans' queues share them out, so no setting moves a stream or strands an event.
-/// </summary>
+/// <summary>The queues that a provider has in the store. Their number is fixed, so no setting moves a stream or strands an event.</summary>
 internal static class Partitions
 {
     public const int Count = 8;
@@ -16,6 +16,7 @@ internal static class Partitions
     public static string KeyOf(string provider, int partition) =>
         string.Create(CultureInfo.InvariantCulture, $"{QueueRules.Prefix}{Uri.EscapeDataString(provider)}/{partition}/");
 
-    /// <summary>Gets the partitions that one of Orleans' queues reads.</summary>
-    public static int[] OfQueue(int queue, int queues) => [.. Enumerable.Range(0, Count).Where(partition => partition % queues == queue)];
+    /// <summary>Describes queues to Orleans. Their numeric ids count from zero.</summary>
+    public static HashRingBasedStreamQueueMapper CreateMapper(string provider, int queues) =>
+        new(new HashRingStreamQueueMapperOptions { TotalQueueCount = queues }, provider);
 }

@@ -1,3 +1,5 @@
+using System.Text;
+using Gossip.Codecs;
 using Orleans.Serialization;
 
 namespace Orleans.Streaming.Gossip;
@@ -18,8 +20,18 @@ internal sealed record StoredBatch(
     [Id(4)]
     public int Depth { get; init; }
 
+    /// <summary>The names of the events' types, for a silo that lacks one. Orleans' error does not name it. Null if 0.14 wrote the batch.</summary>
+    [Id(5)]
+    public string? Types { get; init; }
+
     /// <summary>An upper bound of the encoded size.</summary>
-    public int Size => Overhead + Stream.FullKey.Length + Events.Length + (Context?.Length ?? 0);
+    public int Size => Overhead + Stream.FullKey.Length + Events.Length + (Context?.Length ?? 0) + Encoding.UTF8.GetByteCount(Types ?? "");
+
+    public static string NameTypes(List<object?> events) => events is [var only]
+        ? NameType(only)
+        : string.Join(", ", events.Select(NameType).Distinct(StringComparer.Ordinal));
+
+    public List<object?> ReadEvents(Serializer serializer) => serializer.Deserialize<List<object?>>(Events)!;
 
     public static StoredBatch Create(Serializer serializer, StreamId stream, List<object?> events, Dictionary<string, object>? context)
     {
@@ -27,6 +39,9 @@ internal sealed record StoredBatch(
         return new(stream, events.Count, serializer.SerializeToArray(events), context is { Count: > 0 } ? serializer.SerializeToArray(context) : null)
         {
             Depth = depth,
+            Types = NameTypes(events),
         };
     }
+
+    private static string NameType(object? item) => item is null ? "null" : TypeNames.InSource(item.GetType());
 }

@@ -29,6 +29,16 @@ public sealed class OrleansNamesTests
     }
 
     [Fact]
+    public void Parts_of_streams_keep_their_names_and_a_missing_one_fails_the_start()
+    {
+        Assert.NotNull(new Streaming.Gossip.OrleansInternals());
+
+        var error = Assert.Throws<OrleansConfigurationException>(static () => new Streaming.Gossip.OrleansInternals(typeof(IGrain).Assembly));
+
+        Assert.Matches("AddGossipStreams cannot deliver events, because Orleans.Core.Abstractions .* lacks IStreamProviderRuntime", error.Message);
+    }
+
+    [Fact]
     public void State_of_a_grain_keeps_its_name() =>
         Assert.NotNull(typeof(Grain<object>).GetProperty("State", BindingFlags.Instance | BindingFlags.NonPublic));
 

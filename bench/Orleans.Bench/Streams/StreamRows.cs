@@ -17,6 +17,7 @@ internal sealed class StreamRows(SiloProcess[] silos, IHost client, Cancellation
     private const int Publishers = 64;
     private const int SmallBody = 16;
     private const int UsualBacklog = 8_000;
+    private const int NewStreams = 10_000;
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(4);
 
     private long _published;
@@ -36,6 +37,7 @@ internal sealed class StreamRows(SiloProcess[] silos, IHost client, Cancellation
                 await CompareAsync($"events of {size} bytes a second, from {Publishers} publishers", side => side.MeasureRateAsync(Round, size));
             }
 
+            await CompareAsync("events a second, each on a new stream", static side => side.MeasureNewStreamsAsync());
             await CompareAsync("one event, from publisher to consumer, ms", static side => side.MeasureSingleAsync());
             await ours.PrintDrainsAsync();
             await ours.PrintNeighboursAsync();
@@ -99,6 +101,18 @@ internal sealed class StreamRows(SiloProcess[] silos, IHost client, Cancellation
         await PublishAsync(size, () => clock.Elapsed < length);
         await WaitUntilHandledAsync();
         return (_published - before) / clock.Elapsed.TotalSeconds;
+    }
+
+    private async Task<double> MeasureNewStreamsAsync()
+    {
+        var clock = Stopwatch.StartNew();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Publishers, CancellationToken = cancellationToken };
+        var provider = Cluster.GetStreamProvider(Provider);
+        var tick = new Tick(0, RandomNumberGenerator.GetBytes(SmallBody));
+        await Parallel.ForAsync(0, NewStreams, options, async (_, _) => await provider.GetStream<Tick>(Provider, $"{Guid.NewGuid():N}").OnNextAsync(tick));
+        _published += NewStreams;
+        await WaitUntilHandledAsync();
+        return NewStreams / clock.Elapsed.TotalSeconds;
     }
 
     private async Task<double> MeasureSingleAsync()

@@ -12,7 +12,7 @@ internal sealed class LibraryHealth(IServiceProvider services)
 {
     private const string SchedulePrefix = "gossip-schedule-";
 
-    private static readonly string[] Names = ["gossip", "gossip-silo", "gossip-cache", "gossip-data-protection", "gossip-signalr"];
+    private static readonly string[] Names = ["gossip", "gossip-silo", "gossip-cache", "gossip-data-protection", "gossip-signalr", "gossip-streams"];
 
     /// <summary>Gets the descriptions of the checks that are not Healthy.</summary>
     public async Task<string> DescribeAsync(CancellationToken cancellationToken)

@@ -19,10 +19,10 @@ namespace Orleans.Streaming.Gossip;
 /// <summary>The services that silos and clients have in common.</summary>
 internal static class StreamServices
 {
-    /// <summary>
-    /// A receiver waits for its events, so this only delays the reads after the first event of a stream. Orleans' default of 100 ms is made for polling.
-    /// </summary>
-    private static readonly TimeSpan ReadPause = TimeSpan.FromMilliseconds(5);
+    /// <exception cref="OrleansConfigurationException">The silo or client has no node.</exception>
+    public static GossipNode GetNode(IServiceProvider services, string name) => services.GetService<GossipNode>() ?? throw new OrleansConfigurationException(
+        $"The stream provider '{name}' needs a gossip node: call UseGossipClustering(), or keep your provider, and call AddGossip() "
+        + "with the Table.InitialNodes of the silos.");
 
     /// <summary>Returns false if the provider was added before.</summary>
     public static bool TryAdd(IServiceCollection services, IConfiguration configuration, string name)
@@ -44,8 +44,14 @@ internal static class StreamServices
                 static options => options.MaxBacklogSize is >= 1 and <= Pipelines.MaxLimit,
                 $"MaxBacklogSize of the stream provider '{name}' must be between 1 byte and 48 MiB. Use a broker for a longer backlog.")
             .ValidateOnStart();
-        var defaults = new ConfigureNamedOptions<StreamPullingAgentOptions>(name, static options => options.GetQueueMsgsTimerPeriod = ReadPause);
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<StreamPullingAgentOptions>>(defaults));
+        if (!services.Any(static service => service.ServiceType == typeof(StreamProviderName)))
+        {
+            services.AddSingleton(static _ => new OrleansInternals()).AddSingleton<StreamMetrics>();
+            services.AddSingleton<IEventConsumer, EventConsumer>(); // Orleans looks among the services for an extension that a grain or client lacks
+            services.AddHealthChecks().AddCheck<StreamHealthCheck>(StreamHealthCheck.Name, tags: ["ready"]);
+        }
+
+        services.AddSingleton(new StreamProviderName(name));
         services.AddSerializer(static serializer => serializer.AddAssembly(typeof(EventBatch).Assembly));
         return true;
     }

@@ -186,9 +186,9 @@ public sealed class StoreQueuesTests
 
         async Task ReadAsync()
         {
-            await foreach (var entry in node.Store.Queues.FollowAsync(Queue, Token))
+            await foreach (var answer in node.Store.Queues.FollowAsync(Queue, Token))
             {
-                read.Add(Encoding.UTF8.GetString(entry.Value.Span));
+                read.AddRange(answer.Entries.Select(static entry => Encoding.UTF8.GetString(entry.Value.Span)));
             }
         }
     }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Gossip.SiloProgram.Streams;
 using Gossip.Tests;
+using Gossip.Tests.Compatibility;
 using Gossip.Tests.Transport;
 using Xunit;
 
@@ -23,6 +24,8 @@ public sealed class StreamFaultTests : IAsyncDisposable
     private readonly TestProcess[] _silos = new TestProcess[3];
     private RoutedNetwork _network = null!;
     private TestProcess _publisher = null!;
+    private string _program = BuiltProgram.OfSilos;
+    private int _repeated;
 
     public StreamFaultTests() => _launcher = new Launcher(_folder.FullName);
 
@@ -66,7 +69,28 @@ public sealed class StreamFaultTests : IAsyncDisposable
         await CatchUpAsync("the end of all silos");
     }
 
-    /// <summary>Orleans gives up the deliveries to a lost machine before it declares the silo dead.</summary>
+    /// <summary>The publisher stays on the last release.</summary>
+    [Fact(Explicit = true)]
+    public async Task Events_survive_a_rollout_from_the_last_release_and_back()
+    {
+        var released = _program = await ReleasedSource.BuildAsync(ReleasedSource.Last, "Gossip.SiloProgram");
+        await StartAsync();
+
+        foreach (var program in new[] { BuiltProgram.OfSilos, released })
+        {
+            _program = program;
+            for (var silo = 0; silo < _silos.Length; silo++)
+            {
+                await RestartAsync("TERM", silo);
+                await CatchUpAsync($"the replacement of silo {silo}");
+
+                var repeated = Volatile.Read(ref _repeated);
+                await CatchUpAsync("some more events");
+                Assert.True(_repeated - repeated < StreamProtocol.StreamCount, $"Two silos read a partition: {_repeated - repeated} events came twice.");
+            }
+        }
+    }
+
     [Fact(Explicit = true)]
     public async Task Events_survive_the_loss_of_a_machine()
     {
@@ -106,7 +130,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
     {
         var seeds = string.Join(',', _machines.Take(_silos.Length).Select(static seed => seed.Address));
         string[] common = [$"--Gossip:Seeds={seeds}", $"--Gossip:BindAddress={machine.Address}:{TwinCluster.GossipPort}", $"--Gossip:EncryptionKeys:0={_key}"];
-        var process = await machine.StartAsync(role, ["dotnet", BuiltProgram.OfSilos, StreamProtocol.Application, role, .. common, .. settings], Read);
+        var process = await machine.StartAsync(role, ["dotnet", _program, StreamProtocol.Application, role, .. common, .. settings], Read);
         await Awaiting.UntilAsync(
             () => Task.FromResult(process.HasExited || process.Output.Contains(StreamProtocol.Started, StringComparison.Ordinal)), Patience);
         Assert.False(process.HasExited, process.Output);
@@ -142,6 +166,7 @@ public sealed class StreamFaultTests : IAsyncDisposable
                 _acknowledged[(int)Parse(stream)] = (int)Parse(number) + 1;
                 break;
             case [StreamProtocol.Handled, var stream, var number, var text] when Parse(text) is var time:
+                Interlocked.Add(ref _repeated, _firstHandled.ContainsKey(((int)Parse(stream), (int)Parse(number))) ? 1 : 0);
                 _firstHandled.AddOrUpdate(((int)Parse(stream), (int)Parse(number)), time, (_, earlier) => Math.Min(earlier, time));
                 break;
         }

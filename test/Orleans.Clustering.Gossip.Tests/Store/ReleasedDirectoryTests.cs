@@ -190,6 +190,11 @@ public sealed class ReleasedDirectoryTests : IDisposable
             Assert.Equal([$"{reader} 0 eve", $"{reader} 1 eve", $"{reader} 2 eve"], arrived);
         }
 
+        if (!isBackup)
+        {
+            await Awaiting.UntilAsync(async () => await silo.Node.Store.ListAsync("orleans/state/PubSubStore/", Token) is [_]); // that of the explicit subscriber
+        }
+
         Assert.Equal(new(StoredEvents.Urgency.High), await silo.Node.Store.GetAsync<StoredEvents.Ticket>("ticket", Token));
     }
 

@@ -1,4 +1,5 @@
 using Orleans.Streams;
+using Orleans.Streams.Core;
 using Orleans.Streams.Filtering;
 
 namespace Orleans.Clustering.Gossip.Tests.Streams;
@@ -15,6 +16,8 @@ internal interface IExplicitReader : IGrainWithStringKey
     Task SubscribeToBatchesAsync(string stream);
 
     Task SubscribeAndPublishAsync(string stream, int number);
+
+    Task ResumeAsync(string stream);
 
     Task UnsubscribeAsync();
 
@@ -48,9 +51,11 @@ internal sealed class ExplicitReader(StreamSite site) : Grain, IExplicitReader
     private string Key => this.GetPrimaryKeyString();
 
     /// <summary>Takes up its subscriptions to the stream that has its own key.</summary>
-    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    public override Task OnActivateAsync(CancellationToken cancellationToken) => ResumeAsync(Key);
+
+    public async Task ResumeAsync(string stream)
     {
-        foreach (var handle in await StreamOf(Key).GetAllSubscriptionHandles())
+        foreach (var handle in await StreamOf(stream).GetAllSubscriptionHandles())
         {
             _subscription = await handle.ResumeAsync(new Observer(site, Key));
         }
@@ -68,7 +73,7 @@ internal sealed class ExplicitReader(StreamSite site) : Grain, IExplicitReader
     /// <summary>Records the size of each batch.</summary>
     public Task SubscribeToBatchesAsync(string stream) => StreamOf(stream).SubscribeAsync(items => site.HandleAsync(Key, items.Count));
 
-    /// <summary>The agent's first question to the new subscriber waits for the end of this call.</summary>
+    /// <summary>The delivery to the new subscriber waits for the end of this call.</summary>
     public async Task SubscribeAndPublishAsync(string stream, int number)
     {
         await SubscribeAsync(stream, filter: null);
@@ -84,8 +89,21 @@ internal sealed class ExplicitReader(StreamSite site) : Grain, IExplicitReader
     {
         public Task OnNextAsync(int item, StreamSequenceToken? token = null) => site.HandleAsync(key, item);
 
-        public Task OnErrorAsync(Exception ex) => Task.CompletedTask;
+        public Task OnErrorAsync(Exception ex)
+        {
+            site.Errors.Enqueue(ex);
+            return Task.CompletedTask;
+        }
     }
+}
+
+internal interface IProgrammedReader : IGrainWithStringKey;
+
+/// <summary>Another subscribes it to a stream.</summary>
+internal sealed class ProgrammedReader(StreamSite site) : Grain, IProgrammedReader, IStreamSubscriptionObserver
+{
+    public Task OnSubscribed(IStreamSubscriptionHandleFactory handleFactory) =>
+        handleFactory.Create<int>().ResumeAsync((number, _) => site.HandleAsync(this.GetPrimaryKeyString(), number), site.ResumeToken);
 }
 
 internal sealed class EvenFilter : IStreamFilter

@@ -40,13 +40,13 @@ public sealed class StreamDeliveryTests
         await stream.OnNextAsync(0);
         await site.UntilDrainedAsync(); // although the stream has no subscriber
 
-        await Reader(site, "first").SubscribeAsync("s");
+        await site.Reader("first").SubscribeAsync("s");
         await stream.OnNextAsync(1);
         await site.ExpectAsync("first", 1);
-        await Reader(site, "second").SubscribeAsync("s");
+        await site.Reader("second").SubscribeAsync("s");
         await stream.OnNextAsync(2);
         await site.ExpectAsync("first", 1, 2);
-        await Reader(site, "first").UnsubscribeAsync();
+        await site.Reader("first").UnsubscribeAsync();
         await stream.OnNextAsync(3);
 
         await site.UntilDrainedAsync();
@@ -58,7 +58,7 @@ public sealed class StreamDeliveryTests
     public async Task Each_subscription_of_one_grain_gets_the_events_also_after_a_deactivation()
     {
         await using var site = await StreamSite.StartAsync();
-        var (reader, stream) = (Reader(site, "s"), site.Stream(ExplicitReader.Namespace, "s"));
+        var (reader, stream) = (site.Reader("s"), site.Stream(ExplicitReader.Namespace, "s"));
         await reader.SubscribeAsync("s");
         await reader.SubscribeAsync("s");
         await stream.OnNextAsync(0);
@@ -121,7 +121,7 @@ public sealed class StreamDeliveryTests
     public async Task Subscriber_that_is_busy_after_subscribing_misses_nothing()
     {
         await using var site = await StreamSite.StartAsync();
-        await Reader(site, "early").SubscribeAsync("s");
+        await site.Reader("early").SubscribeAsync("s");
         await site.Stream(ExplicitReader.Namespace, "s").OnNextAsync(0);
         await site.ExpectAsync("early", 0);
         site.OnEvent = async (consumer, _) =>
@@ -134,7 +134,7 @@ public sealed class StreamDeliveryTests
             }
         };
 
-        await Reader(site, "late").SubscribeAndPublishAsync("s", 1);
+        await site.Reader("late").SubscribeAndPublishAsync("s", 1);
 
         await site.UntilDrainedAsync();
         Assert.Equal([1], site.HandledBy("late"));
@@ -169,10 +169,10 @@ public sealed class StreamDeliveryTests
     {
         await using var site = await StreamSite.StartAsync(
             agents: options => options.BatchContainerBatchSize = groupSize, more: static silo => silo.AddStreamFilter<EvenFilter>(StreamSite.Provider));
-        await Reader(site, "even").SubscribeAsync("s", "even");
-        await Reader(site, "all").SubscribeAsync("s");
-        await Reader(site, "unfiltered").SubscribeAsync("s", "broken");
-        await Reader(site, "sizes").SubscribeToBatchesAsync("b");
+        await site.Reader("even").SubscribeAsync("s", "even");
+        await site.Reader("all").SubscribeAsync("s");
+        await site.Reader("unfiltered").SubscribeAsync("s", "broken");
+        await site.Reader("sizes").SubscribeToBatchesAsync("b");
 
         await Task.WhenAll(StreamSite.Numbers(21).Select(number => site.Stream(ExplicitReader.Namespace, "s").OnNextAsync(number)));
         await site.Stream(ExplicitReader.Namespace, "b").OnNextBatchAsync([1, 2, 3]);
@@ -196,52 +196,37 @@ public sealed class StreamDeliveryTests
     }
 
     [Fact]
-    public async Task Failing_consumer_goes_to_the_failure_handler_and_blocks_no_other_stream()
+    public async Task Subscriber_gets_the_events_of_its_type_from_a_mixed_batch()
     {
-        await using var site = await StreamSite.StartAsync(
-            configure: static options => options.Queues = 1, agents: static options => options.MaxEventDeliveryTime = TimeSpan.FromSeconds(2));
-        var isOtherDone = new TaskCompletionSource();
-        site.OnEvent = async (consumer, number) =>
-        {
-            if ((consumer, number) is ("bad", 0))
-            {
-                await isOtherDone.Task;
-                throw new InvalidOperationException("poison");
-            }
-        };
-        await site.Implicit("bad").OnNextAsync(0);
-        await site.Implicit("bad").OnNextAsync(1);
+        await using var site = await StreamSite.StartAsync();
+        var provider = site.Cluster.Client.GetStreamProvider(StreamSite.Provider);
 
-        // That is more than Orleans' own cache holds.
-        await Task.WhenAll(StreamSite.Numbers(5000).Select(number => site.Implicit("good").OnNextAsync(number)));
-        await site.ExpectAsync("good", StreamSite.Numbers(5000));
-        isOtherDone.SetResult();
+        await provider.GetStream<object?>(ImplicitReader.Namespace, "k").OnNextBatchAsync([1, "a remark", null, 2]);
 
         await site.UntilDrainedAsync();
-        Assert.Equal([1], site.HandledBy("bad"));
-        Assert.Equal([site.Implicit("bad").StreamId], site.Failures.Distinct()); // it is tried again if the membership has changed meanwhile
+        Assert.Equal([1, 2], site.HandledBy("k"));
     }
 
     [Fact]
-    public async Task Slow_consumer_of_a_stream_that_Orleans_takes_for_inactive_loses_nothing()
+    public async Task Start_positions_lose_no_event()
     {
         await using var site = await StreamSite.StartAsync(
-            configure: static options => options.Queues = 1, agents: static options => options.StreamInactivityPeriod = TimeSpan.FromMilliseconds(200));
-        site.OnEvent = static (consumer, _) => Task.Delay(consumer == "slow" ? 50 : 0);
-        await Task.WhenAll(StreamSite.Numbers(30).Select(number => site.Implicit("slow").OnNextAsync(number)));
+            agents: static options => options.InitialSubscriptionStartPosition = StreamSubscriptionStartPosition.EarliestAvailable);
+        await site.Reader("grain").SubscribeAsync("s");
+        await site.Explicit("s").SubscribeAsync(new ClientObserver(site), StreamSubscriptionStartPosition.Latest);
 
-        // The agent looks for inactive streams when it reads.
-        for (var number = 0; number < 20; number++)
-        {
-            await site.Implicit("busy").OnNextAsync(number);
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
+        await site.Explicit("s").OnNextAsync(0);
 
         await site.UntilDrainedAsync();
-        Assert.Equal(StreamSite.Numbers(30), site.HandledBy("slow").Distinct());
+        Assert.Equal([[0], [0]], [site.HandledBy("grain"), site.HandledBy("client")]);
     }
 
-    private static IExplicitReader Reader(StreamSite site, string key) => site.Cluster.Client.GetGrain<IExplicitReader>(key);
+    private sealed class ClientObserver(StreamSite site) : IAsyncObserver<int>
+    {
+        public Task OnNextAsync(int item, StreamSequenceToken? token = null) => site.HandleAsync("client", item);
+
+        public Task OnErrorAsync(Exception ex) => Task.CompletedTask;
+    }
 
     [GenerateSerializer]
     internal sealed record Parcel(string Name);

@@ -58,7 +58,7 @@ public sealed class StreamSetupTests
         await Task.WhenAll(StreamSite.Numbers(40).Select(number => site.Implicit("first").OnNextAsync(number)));
 
         firstStage.SetResult();
-        await Awaiting.UntilAsync(() => site.Failures.Count >= 3); // Orleans has given up on one event that often
+        await Awaiting.UntilAsync(() => !site.Failures.IsEmpty); // the first stage has been refused for longer than Orleans would try
         lastStage.SetResult();
 
         await site.UntilDrainedAsync();

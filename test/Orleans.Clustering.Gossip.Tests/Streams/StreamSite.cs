@@ -3,8 +3,10 @@ using Gossip;
 using Gossip.Coordination;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Orleans.Configuration;
 using Orleans.Streams;
+using Orleans.Streams.Core;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests.Streams;
@@ -23,7 +25,16 @@ internal sealed class StreamSite : IAsyncDisposable, IStreamFailureHandler
 
     public ConcurrentQueue<StreamId> Failures { get; } = [];
 
-    public bool ShouldFaultSubsriptionOnError => false;
+    /// <summary>What the observers' <c>OnErrorAsync</c> has got.</summary>
+    public ConcurrentQueue<Exception> Errors { get; } = [];
+
+    /// <summary>The token with which a <see cref="ProgrammedReader"/> resumes.</summary>
+    public StreamSequenceToken? ResumeToken { get; set; }
+
+    public bool ShouldFaultSubsriptionOnError { get; set; }
+
+    public IStreamSubscriptionManager Subscriptions => Cluster.Service<IStreamSubscriptionManagerAdmin>(Cluster.Test.Silos[0])
+        .GetStreamSubscriptionManager(StreamSubscriptionManagerType.ExplicitSubscribeOnly);
 
     public GossipStore Store => Cluster.Service<GossipStore>(Cluster.Test.Silos[0]);
 
@@ -39,18 +50,44 @@ internal sealed class StreamSite : IAsyncDisposable, IStreamFailureHandler
                     options => options.Configure(agents ?? (static _ => { }))));
                 more?.Invoke(silo);
             },
-            options => options.Table!.Founding = silos == 1 ? TableFounding.Single : options.Table.Founding,
+            options =>
+            {
+                if (silos == 1)
+                {
+                    options.Table!.Founding = TableFounding.Single;
+                    options.Seeds.Clear(); // it would wait for them
+                }
+            },
             client => client.AddGossipStreams(Provider, configure));
         return site;
     }
 
     public static int[] Numbers(int count) => [.. Enumerable.Range(0, count)];
 
+    public static async Task<string> DescribeAsync(HealthCheckService health) => string.Join(
+        ' ', (await health.CheckHealthAsync()).Entries.Values.Where(static each => each.Status != HealthStatus.Healthy).Select(static each => each.Description));
+
     public ISiloBuilder AddTo(ISiloBuilder silo) => silo.AcceptLoss()
         .ConfigureServices(services => services.AddSingleton(this).AddKeyedSingleton<IStreamFailureHandler>(Provider, this));
 
     /// <summary>Gets a stream whose consumer is the <see cref="ImplicitReader"/> with this key.</summary>
     public IAsyncStream<int> Implicit(string key) => Stream(ImplicitReader.Namespace, key);
+
+    /// <summary>Gets a stream that an <see cref="ExplicitReader"/> can subscribe to.</summary>
+    public IAsyncStream<int> Explicit(string key) => Stream(ExplicitReader.Namespace, key);
+
+    public IExplicitReader Reader(string key) => Cluster.Client.GetGrain<IExplicitReader>(key);
+
+    public Task SubscribeByProgramAsync(string reader, string stream) =>
+        Subscriptions.AddSubscription(Provider, Explicit(stream).StreamId, (GrainReference)Cluster.Client.GetGrain<IProgrammedReader>(reader));
+
+    /// <summary>Shortens the timeout only now, because a silo's start needs more.</summary>
+    public void SetResponseTimeout(TimeSpan timeout)
+    {
+        var runtime = typeof(IClusterClient).Assembly.GetType("Orleans.Runtime.IRuntimeClient", throwOnError: true)!;
+        var client = Cluster.Test.GetSiloServiceProvider(Cluster.Test.Silos[0].SiloAddress).GetRequiredService(runtime);
+        runtime.GetMethod(nameof(SetResponseTimeout))!.Invoke(client, [timeout]);
+    }
 
     public IAsyncStream<int> Stream(string space, string key) => Cluster.Client.GetStreamProvider(Provider).GetStream<int>(space, key);
 

@@ -45,18 +45,21 @@ internal static class QueueRules
         return (state with { Version = version, Store = store, BacklogLimit = append.Limit }).WithResult();
     }
 
-    /// <summary>Gets the earliest <see cref="StoredEntry.QueuedAt"/>, or zero. It reads only the first entry of each queue.</summary>
-    public static long FindOldest(StoreEntries store)
+    /// <summary>Gets the name of the stream provider that an entry of a queue belongs to.</summary>
+    public static string ProviderOf(string key) => Uri.UnescapeDataString(key[Prefix.Length..].Split('/')[0]);
+
+    /// <summary>Gets the earliest <see cref="StoredEntry.QueuedAt"/>, or zero.</summary>
+    public static long FindOldest(StoreEntries store) => ListFirsts(store).Select(static first => first.QueuedAt).DefaultIfEmpty().Min();
+
+    /// <summary>Lists the first entry of each queue, and reads no other.</summary>
+    public static IEnumerable<StoredEntry> ListFirsts(StoreEntries store)
     {
-        long? oldest = null;
         var from = Prefix;
         while (store.From(from).TakeWhile(IsInPrefix).FirstOrDefault(static entry => entry.IsQueued) is { } first)
         {
-            oldest = Math.Min(oldest ?? long.MaxValue, first.QueuedAt);
+            yield return first;
             from = KeyOf(first.Key[..^Digits], long.MaxValue);
         }
-
-        return oldest ?? 0;
 
         static bool IsInPrefix(StoredEntry entry) => entry.Key.StartsWith(Prefix, StringComparison.Ordinal);
     }

@@ -24,8 +24,10 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
     }
 
     /// <summary>Reads the entries of a queue in order, and then those that are appended. It waits through outages, and ends when the node stops.</summary>
-    /// <remarks>Each entry is read once, unless another store replaces this one. That one may have older entries, so all of them are read.</remarks>
-    public async IAsyncEnumerable<StoredEntry> FollowAsync(string queue, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <remarks>
+    /// The first answer has all entries, and <see cref="ReadAnswer.ReplacesChanges"/>. So has the first answer of a store that replaces this one.
+    /// </remarks>
+    public async IAsyncEnumerable<ReadAnswer> FollowAsync(string queue, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ReadAnswer? seen = null;
         var isReplaced = true;
@@ -41,12 +43,8 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
                     break;
                 }
 
+                yield return answer with { Entries = answer.Entries.RemoveAll(static entry => !entry.IsQueued), ReplacesChanges = seen is null };
                 seen = answer with { Entries = [] };
-                foreach (var entry in answer.Entries.Where(static entry => entry.IsQueued))
-                {
-                    yield return entry;
-                }
-
                 if (answer.Entries.Length > 1)
                 {
                     await Scheduler.For(node.TimeProvider).DelayAsync(BusyPause, cancellationToken).ConfigureAwait(false);
@@ -56,6 +54,10 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
 
         ReadQuestion Ask() => new(ReadKind.Entries, queue) { From = QueueRules.KeyOf(queue, (seen?.Version ?? 0) + 1) };
     }
+
+    /// <summary>Lists the keys and versions of the entries that a queue has.</summary>
+    public ValueTask<ReadAnswer> ListKeysAsync(string queue, CancellationToken cancellationToken) =>
+        source.ReadAllAsync(new ReadQuestion(ReadKind.Keys, queue), cancellationToken);
 
     /// <summary>Removes at most <see cref="CoordinationLimits.MaxEdits"/> entries. Some may be gone already.</summary>
     public async Task RemoveAsync(IEnumerable<string> keys, CancellationToken cancellationToken)

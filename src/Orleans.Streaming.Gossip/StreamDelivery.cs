@@ -1,0 +1,138 @@
+using Gossip;
+using Gossip.Silos;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Orleans.Serialization;
+
+namespace Orleans.Streaming.Gossip;
+
+/// <summary>A silo's part in the delivery of one provider's events. It puts the parts together, and runs their background work.</summary>
+internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+{
+    /// <summary>The time between two looks at what the node knows. Most find no change, and then cause no traffic.</summary>
+    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan CheckPause = TimeSpan.FromSeconds(1);
+
+    private readonly string _provider;
+    private readonly IServiceProvider _services;
+    private readonly GossipNode _node;
+    private readonly StreamLog _log;
+    private readonly BackgroundJobs _jobs;
+    private readonly SubscriberDirectory _directory;
+    private readonly ClassRecorder? _recorder;
+    private readonly EntryRemover _remover;
+    private readonly DeliveryHost _host;
+    private readonly CancellationTokenSource _stop = new();
+
+    public StreamDelivery(string provider, IServiceProvider services)
+    {
+        _provider = provider;
+        _services = services;
+        _node = StreamServices.GetNode(services, provider);
+        _log = new StreamLog(provider, services);
+        _jobs = new BackgroundJobs(_node, _log);
+        _directory = new SubscriberDirectory(provider, services);
+        _recorder = _directory.Classes is { } classes ? new ClassRecorder(provider, classes, services) : null;
+        _remover = new EntryRemover(_node.Store.Queues);
+        var limits = new DeliveryLimits { BatchesPerCall = Math.Max(1, services.GetOptionsByName<StreamPullingAgentOptions>(provider).BatchContainerBatchSize) };
+        var calls = new SubscriberCalls(provider, _directory, _log, services);
+        _host = new DeliveryHost(limits, _directory, calls, _remover, _log, services.GetRequiredService<StreamMetrics>().Of(provider));
+        Balancer = new PartitionBalancer(provider, services);
+    }
+
+    public PartitionBalancer Balancer { get; }
+
+    /// <inheritdoc cref="EntryRemover.Done"/>
+    public Task Removed => _remover.Done;
+
+    /// <inheritdoc cref="BackgroundJobs.Problems"/>
+    public IEnumerable<string> Problems => _jobs.Problems;
+
+    /// <summary>The others know this silo's provider and classes before it becomes active, and so before it can publish to them.</summary>
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        var name = $"{nameof(StreamDelivery)}-{_provider}";
+        lifecycle.Subscribe(name, ServiceLifecycleStage.ApplicationServices, AnnounceAsync);
+        lifecycle.Subscribe(name, _services.GetOptionsByName<StreamLifecycleOptions>(_provider).StartStage, StartAsync, StopAsync);
+    }
+
+    /// <summary>Delivers the events of a partition until the token fires.</summary>
+    public async Task ReadAsync(int partition, CancellationToken stop)
+    {
+        var reader = new PartitionReader(_provider, partition, _node.Store.Queues, _host, _services.GetRequiredService<Serializer>(), _log);
+        List<Task> jobs =
+        [
+            _jobs.RepeatAsync($"read partition {partition}", reader.FollowAsync, CheckPause, stop),
+            _jobs.RepeatAsync($"look for deleted entries in partition {partition}", reader.DropDeletedAsync, CheckPause, stop),
+        ];
+        if (partition == 0 && _directory.OwnStorage is { } storage)
+        {
+            var rows = new AgentRows(_provider, storage, _directory.PubSub, _services);
+            jobs.Add(_jobs.RepeatAsync("remove the rows of version 0.14", rows.CleanAsync, 5 * CheckPause, stop));
+        }
+
+        await Task.WhenAll(jobs).ConfigureAwait(false);
+        reader.DropAll();
+    }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _host.Dispose();
+    }
+
+    private async Task AnnounceAsync(CancellationToken cancellationToken)
+    {
+        await StreamReaders.AnnounceAsync(_node.Context, _provider, isReading: true, cancellationToken).ConfigureAwait(false);
+
+        // Beside a database, a silo may start without the store. The background job then catches up.
+        if (_recorder is not null && (await _node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
+        {
+            await _recorder.UpdateAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private Task StartAsync(CancellationToken cancellationToken)
+    {
+        Run("follow the membership", Balancer.FollowMembershipAsync, CheckPause);
+        Run("share the partitions", Balancer.LookAsync, LookPause);
+        if (_recorder is not null)
+        {
+            Run("record the classes with implicit subscriptions", _recorder.UpdateAsync, LookPause);
+            Run("watch the classes with implicit subscriptions", WatchClassesAsync, CheckPause);
+        }
+
+        if (_directory.IdleGrains is { } idle)
+        {
+            Run("deactivate the grains of ended streams", idle.RunAsync, CheckPause);
+        }
+
+        return Task.CompletedTask;
+
+        void Run(string job, Func<CancellationToken, Task> run, TimeSpan pause) =>
+            _ = Task.Run(() => _jobs.RepeatAsync(job, run, pause, _stop.Token), CancellationToken.None);
+    }
+
+    /// <summary>The other silos take the partitions over at once, and not only when this one has drained.</summary>
+    private async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            await StreamReaders.AnnounceAsync(_node.Context, _provider, isReading: false, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GossipException or OperationCanceledException)
+        {
+            // The node has left, or is about to. That tells them too.
+        }
+    }
+
+    private async Task WatchClassesAsync(CancellationToken stop)
+    {
+        await foreach (var _ in _node.Store.WatchAsync(ClassRecord.PrefixOf(_provider), cancellationToken: stop).ConfigureAwait(false))
+        {
+            await _directory.Classes!.CatchUpAsync(long.MaxValue).ConfigureAwait(false);
+        }
+    }
+}

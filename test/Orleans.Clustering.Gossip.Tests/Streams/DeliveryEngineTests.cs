@@ -1,0 +1,135 @@
+using Gossip.Primitives;
+using Orleans.Streaming.Gossip;
+using Xunit;
+
+namespace Orleans.Clustering.Gossip.Tests.Streams;
+
+/// <summary>The pauses and bounds of the engine. <see cref="DeliverySimulationTests"/> has its promise.</summary>
+public sealed class DeliveryEngineTests : IDeliveryOutput
+{
+    private static readonly Subscriber Healthy = Subscriber.OfClass(GrainType.Create("healthy"));
+    private static readonly Subscriber Sick = Subscriber.OfClass(GrainType.Create("sick"));
+
+    private readonly DeliveryEngine _engine;
+    private readonly Queue<Lookup> _lookups = [];
+    private readonly List<Delivery> _deliveries = [];
+    private readonly List<string> _removed = [];
+    private Func<StreamId, Subscriber[]> _subscribers = static _ => [];
+    private Instant _now = Instant.Zero;
+    private long _version;
+    private int _unsubscribed;
+
+    public DeliveryEngineTests() => _engine = new(new DeliveryLimits(), this);
+
+    [Fact]
+    public void Failed_delivery_is_repeated_with_a_growing_pause_of_at_most_10_s()
+    {
+        _subscribers = static _ => [Sick];
+        Publish("a");
+        List<double> pauses = [];
+
+        for (var attempt = 0; attempt < 2000; attempt++)
+        {
+            _engine.OnFailed(_now, Assert.Single(TakeDeliveries()), new TimeoutException());
+            pauses.Add((_engine.NextDue - _now).TotalSeconds);
+            Tick();
+        }
+
+        Assert.Equal(pauses.Order(), pauses);
+        Assert.Equal((0.1, 9), (pauses[0], pauses[^1]));
+        Assert.Empty(_removed);
+    }
+
+    [Fact]
+    public void Hanging_class_leaves_half_of_the_calls_to_the_others()
+    {
+        _subscribers = static stream => [stream.GetKeyAsString() == "healthy" ? Healthy : Sick];
+        Publish([.. Enumerable.Range(0, 20_000).Select(static key => $"{key}")]);
+        Assert.Equal(new DeliveryLimits().Calls / 2, TakeDeliveries().Count);
+
+        Publish("healthy");
+
+        Assert.Equal(Healthy, Assert.Single(TakeDeliveries()).Queue.Subscriber);
+    }
+
+    [Fact]
+    public void Failing_grains_leave_calls_to_the_healthy_grains_of_their_class()
+    {
+        _subscribers = static _ => [Sick];
+        Publish([.. Enumerable.Range(0, 10_000).Select(static key => $"{key}")]);
+        while (TakeDeliveries() is [_, ..] started)
+        {
+            started.ForEach(delivery => _engine.OnFailed(_now, delivery, new TimeoutException()));
+        }
+
+        Tick();
+        Assert.NotEmpty(TakeDeliveries());
+        Publish("new");
+
+        Assert.Equal("new", Assert.Single(TakeDeliveries()).Stream.Id.GetKeyAsString());
+    }
+
+    [Fact]
+    public void One_grain_with_many_streams_gets_few_calls_at_a_time()
+    {
+        _subscribers = static _ => [new(Guid.AllBitsSet, GrainId.Create("viewer", "1"))];
+
+        Publish([.. Enumerable.Range(0, 1000).Select(static key => $"{key}")]);
+
+        Assert.Equal(new DeliveryLimits().CallsPerGrain, TakeDeliveries().Count);
+    }
+
+    [Fact]
+    public void Events_without_subscribers_are_counted_and_removed_and_leave_nothing()
+    {
+        Publish("a", "b");
+
+        Assert.Equal((2, 2), (_unsubscribed, _removed.Count));
+        Assert.Empty(_engine.Streams);
+        Assert.Empty(_engine.Entries);
+    }
+
+    void IDeliveryOutput.Start(Call call)
+    {
+        if (call is Lookup lookup)
+        {
+            _lookups.Enqueue(lookup);
+        }
+        else
+        {
+            _deliveries.Add((Delivery)call);
+        }
+    }
+
+    void IDeliveryOutput.Remove(string key) => _removed.Add(key);
+
+    void IDeliveryOutput.OnUnsubscribed(StoredBatch batch) => _unsubscribed += batch.Count;
+
+    private void Publish(params string[] streams)
+    {
+        _engine.Add(_now, streams.Select(key => new PendingEntry(0, $"{++_version}", _version, [new(StreamId.Create("n", key), Count: 1, [], Context: null)])));
+        AnswerLookups();
+    }
+
+    private void Tick()
+    {
+        _now = _engine.NextDue;
+        _engine.Tick(_now);
+        AnswerLookups();
+    }
+
+    private void AnswerLookups()
+    {
+        while (_lookups.TryDequeue(out var lookup))
+        {
+            _engine.OnFound(_now, lookup, _subscribers(lookup.Stream.Id).ToHashSet());
+        }
+    }
+
+    private List<Delivery> TakeDeliveries()
+    {
+        List<Delivery> started = [.. _deliveries];
+        _deliveries.Clear();
+        return started;
+    }
+}

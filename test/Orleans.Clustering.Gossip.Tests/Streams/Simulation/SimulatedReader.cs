@@ -1,0 +1,181 @@
+using System.Globalization;
+using Gossip.Primitives;
+using Orleans.Streaming.Gossip;
+
+namespace Orleans.Clustering.Gossip.Tests.Streams;
+
+/// <summary>A silo of a <see cref="DeliveryWorld"/>. Each of its reads, writes and calls takes a while, and sees the world at some moment of that.</summary>
+internal sealed class SimulatedReader : IDeliveryOutput
+{
+    private const double Latency = 0.03;
+    private const double CallTimeout = 30;
+
+    private readonly DeliveryWorld _world;
+    private readonly Dictionary<int, Reading> _partitions = [];
+    private readonly Dictionary<StreamId, HashSet<Subscriber>> _firstLists = [];
+    private Instant _timer = Instant.Never;
+    private int _calls;
+    private bool _hasCrashed;
+
+    public SimulatedReader(DeliveryWorld world)
+    {
+        _world = world;
+        Engine = new DeliveryEngine(world.Limits, this);
+    }
+
+    public DeliveryEngine Engine { get; }
+
+    private VirtualTime Time => _world.Time;
+
+    public void Crash() => _hasCrashed = true;
+
+    public void Take(int partition)
+    {
+        if (_partitions.TryAdd(partition, new Reading(partition)))
+        {
+            Follow(_partitions[partition]);
+            LookForDeleted(_partitions[partition]);
+        }
+
+        _partitions[partition].IsLeaving = false;
+    }
+
+    public void Leave(int partition)
+    {
+        _partitions.Remove(partition);
+        Engine.Drop(entry => entry.Partition == partition);
+    }
+
+    public void LeaveSoon(int partition)
+    {
+        if (_partitions.TryGetValue(partition, out var reading))
+        {
+            reading.IsLeaving = true;
+            While(reading, 3, () =>
+            {
+                if (reading.IsLeaving)
+                {
+                    Leave(partition);
+                }
+            });
+        }
+    }
+
+    void IDeliveryOutput.Start(Call call)
+    {
+        DeliveryChecker.Demand(++_calls <= _world.Limits.Calls, $"bound: {_calls} calls are under way");
+        Time.Within(Latency, call is Delivery delivery ? () => Deliver(delivery) : () => Find((Lookup)call));
+    }
+
+    void IDeliveryOutput.Remove(string key) => Later(0.3, () => _world.Store.Remove(long.Parse(key, CultureInfo.InvariantCulture)));
+
+    void IDeliveryOutput.OnUnsubscribed(StoredBatch batch)
+    {
+    }
+
+    /// <summary>Runs a step of this silo within some seconds, unless it has crashed by then.</summary>
+    private void Later(double seconds, Action step) => Time.Within(seconds, () => Run(step));
+
+    private void While(Reading reading, double seconds, Action step) => Later(seconds, () =>
+    {
+        if (_partitions.GetValueOrDefault(reading.Partition) == reading)
+        {
+            step();
+        }
+    });
+
+    private void Run(Action step)
+    {
+        if (_hasCrashed)
+        {
+            return;
+        }
+
+        step();
+        if (Engine.NextDue < _timer)
+        {
+            _timer = Engine.NextDue;
+            Time.At(_timer, () => Run(() =>
+            {
+                _timer = Instant.Never;
+                Engine.Tick(Time.Now);
+            }));
+        }
+    }
+
+    private void Follow(Reading reading) => While(reading, _world.IsTroubled ? 0.2 : 5, () =>
+    {
+        var version = _world.Version;
+        var entries = _world.Store.Where(each => each.Key > reading.Version && each.Value.Partition == reading.Partition)
+            .Select(static each => new PendingEntry(each.Value.Partition, $"{each.Key}", each.Key, each.Value.Batches)).ToList();
+        While(reading, Latency, () =>
+        {
+            reading.Version = version;
+            Engine.Add(Time.Now, _world.Bug == DeliveryBug.ReadsBackwards ? entries.AsEnumerable().Reverse() : entries);
+            Follow(reading);
+        });
+    });
+
+    private void LookForDeleted(Reading reading) => While(reading, 4, () =>
+    {
+        var version = _world.Version;
+        var present = _world.Store.Keys.ToHashSet();
+        While(reading, Latency, () =>
+        {
+            Engine.Drop(entry => entry.Partition == reading.Partition && entry.Version <= version && !present.Contains(entry.Version));
+            LookForDeleted(reading);
+        });
+    });
+
+    private void Find(Lookup lookup)
+    {
+        HashSet<Subscriber> found = [.. _world.Subscribers[lookup.Stream.Id]];
+        if (_world.Bug == DeliveryBug.KeepsList && !_firstLists.TryAdd(lookup.Stream.Id, found))
+        {
+            found = _firstLists[lookup.Stream.Id];
+        }
+
+        if (_world.Bug == DeliveryBug.ForgetsClass)
+        {
+            found.RemoveWhere(subscriber => _world.Behaviors.GetValueOrDefault(subscriber.Grain) == Behavior.Missing);
+        }
+
+        var fails = _world.IsTroubled && Time.Chance(0.05);
+        Answer(Latency, fails ? () => Fail(lookup) : () => Engine.OnFound(Time.Now, lookup, found));
+    }
+
+    /// <summary>The subscriber also handles a call whose silo has crashed, or has given up.</summary>
+    private void Deliver(Delivery delivery)
+    {
+        var (stream, subscriber) = (delivery.Stream.Id, delivery.Queue.Subscriber);
+        var numbers = Array.ConvertAll(delivery.Batches, static batch => DeliveryWorld.NumberOf(batch.Stored));
+        var behavior = _world.Behaviors.GetValueOrDefault(subscriber.Grain);
+        if (behavior is Behavior.Throws or Behavior.Missing or Behavior.Hangs || !_world.Subscribers[stream].Contains(subscriber))
+        {
+            var givesUp = _world.Bug == DeliveryBug.GivesUp && delivery.Failures >= 5;
+            Answer(behavior == Behavior.Hangs ? CallTimeout : 0, givesUp ? () => Engine.OnDelivered(Time.Now, delivery) : () => Fail(delivery));
+            return;
+        }
+
+        var duration = behavior == Behavior.Slow ? Time.Pick([1, 5, 40]) : 0;
+        Time.After(duration, () => Array.ForEach(numbers, number => _world.Checker.OnHandled(stream, subscriber, number)));
+        Answer(Math.Min(duration, CallTimeout), duration > CallTimeout ? () => Fail(delivery) : () => Engine.OnDelivered(Time.Now, delivery));
+    }
+
+    private void Answer(double seconds, Action answer) => Time.After(seconds, () => Later(Latency, () =>
+    {
+        _calls--;
+        answer();
+    }));
+
+    private void Fail(Call call) => Engine.OnFailed(Time.Now, call, new TimeoutException());
+
+    private sealed class Reading(int partition)
+    {
+        public int Partition => partition;
+
+        public long Version { get; set; }
+
+        public bool IsLeaving { get; set; }
+    }
+}
