@@ -42,7 +42,7 @@ internal sealed class ProviderMetrics
     /// <summary>An application may put an id into its namespaces. Those beyond this number share a label.</summary>
     public const int MaxNamespaces = 100;
 
-    public const string Others = "(other)";
+    public const string Others = "_OTHER";
 
     public ConcurrentDictionary<string, long[]> Namespaces { get; } = new(StringComparer.Ordinal);
 
