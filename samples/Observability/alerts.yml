@@ -44,3 +44,7 @@ groups:
         for: 5m
         annotations:
           summary: The share {{ $labels.gossip_share }} of the store is 80 % full. The health check and 'gossip table status' name the remedy.
+      - alert: GossipStreamStuck
+        expr: max by (gossip_stream_provider, gossip_stream_namespace) (gossip_events_backlog_age_seconds or vector(0)) > 60
+        annotations:
+          summary: An event of the namespace {{ $labels.gossip_stream_namespace }} has waited for a minute. 'gossip streams' names its subscriber.

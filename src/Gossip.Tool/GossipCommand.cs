@@ -81,6 +81,7 @@ internal static class GossipCommand
             PublishVerb.Create(),
             SubscribeVerb.Create(),
             StoreVerb.Create(),
+            StreamsVerb.Create(),
             LockVerb.Create(),
             LeaderVerb.Create(),
             OperatorVerbs.HandOver(),

@@ -26,29 +26,26 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
         _timer = TimeProvider.System.CreateTimer(_ => Tick(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
+    /// <inheritdoc cref="EntryRemover.Done"/>
+    public Task Removed => _remover.Done;
+
     private static Instant Now => TimeProvider.System.GetInstant();
 
-    public void Add(List<PendingEntry> entries)
+    /// <summary>Uses the engine under its lock.</summary>
+    public T Run<T>(Func<DeliveryEngine, Instant, T> use)
     {
         lock (_gate)
         {
-            _engine.Add(Now, entries);
+            return use(_engine, Now);
         }
     }
 
-    public void Drop(Func<PendingEntry, bool> isGone)
+    /// <inheritdoc cref="Run{T}"/>
+    public void Run(Action<DeliveryEngine, Instant> use)
     {
         lock (_gate)
         {
-            _engine.Drop(isGone);
-        }
-    }
-
-    public bool HasEntry(Func<PendingEntry, bool> condition)
-    {
-        lock (_gate)
-        {
-            return _engine.Entries.Any(condition);
+            use(_engine, Now);
         }
     }
 
@@ -60,7 +57,7 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
 
     void IDeliveryOutput.Remove(string key) => _remover.Add(key);
 
-    void IDeliveryOutput.OnUnsubscribed(StoredBatch batch) => _metrics.Count(EventOutcome.Unsubscribed, batch);
+    void IDeliveryOutput.Count(EventOutcome outcome, StreamId stream, int events) => _metrics.Count(outcome, stream, events);
 
     private async Task AttemptAsync(Call call)
     {
@@ -78,7 +75,7 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
         {
             if (call is Delivery delivery)
             {
-                Array.ForEach(delivery.Batches, batch => _metrics.Count(EventOutcome.Failed, batch.Stored));
+                _metrics.Count(EventOutcome.Failed, delivery.Stream.Id, delivery.Batches.Sum(static owed => owed.Events));
                 await _calls.OnFailedAsync(delivery, e).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the next failure tries that again
             }
 
@@ -92,7 +89,7 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
 
     private async Task FindAsync(Lookup lookup)
     {
-        var version = lookup.Batches is [.., var last] ? last.Entry.Version : 0;
+        var version = lookup.Batches is [.., var last] ? last.Entry.Place : 0;
         var subscribers = await _directory.FindAsync(lookup.Stream.Id, version).ConfigureAwait(false);
         lock (_gate)
         {
@@ -103,11 +100,7 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
     private async Task DeliverAsync(Delivery delivery)
     {
         await _calls.DeliverAsync(delivery).ConfigureAwait(false);
-        foreach (var batch in delivery.Batches)
-        {
-            _metrics.Count(EventOutcome.Delivered, batch.Stored);
-        }
-
+        _metrics.Count(EventOutcome.Delivered, delivery.Stream.Id, delivery.Batches.Sum(static owed => owed.Events));
         lock (_gate)
         {
             _engine.OnDelivered(Now, delivery);

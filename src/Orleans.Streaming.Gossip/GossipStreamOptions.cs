@@ -11,7 +11,8 @@ public sealed class GossipStreamOptions
 
     /// <summary>
     /// The size in bytes that the undelivered events of all providers together may reach: 16 MiB by default, and at most 48 MiB. Beyond that, this
-    /// provider's publishers get a <see cref="global::Gossip.CoordinationLimitException"/>. Each stage of a pipeline of consumers has 2 MiB more.
+    /// provider's publishers get a <see cref="global::Gossip.CoordinationLimitException"/>. Those of the streams that fill it get that from three quarters on.
+    /// Each stage of a pipeline of consumers has 2 MiB more.
     /// </summary>
     public int MaxBacklogSize { get; set; } = 16 * 1024 * 1024;
 }

@@ -24,8 +24,23 @@ internal sealed record StoredBatch(
     [Id(5)]
     public string? Types { get; init; }
 
-    /// <summary>An upper bound of the encoded size.</summary>
-    public int Size => Overhead + Stream.FullKey.Length + Events.Length + (Context?.Length ?? 0) + Encoding.UTF8.GetByteCount(Types ?? "");
+    /// <summary>The W3C context of the publisher's span, or null.</summary>
+    [Id(6)]
+    public string? TraceParent { get; init; }
+
+    [Id(7)]
+    public string? TraceState { get; init; }
+
+    /// <summary>In a copy of an entry: the number of events before it in the original.</summary>
+    [Id(8)]
+    public int Index { get; init; }
+
+    /// <summary>In a copy of an entry: the subscribers that have yet to confirm it. Null stands for all.</summary>
+    [Id(9)]
+    public WaitingSubscriber[]? Waiting { get; init; }
+
+    /// <summary>An upper bound of the encoded size, as it was published.</summary>
+    public int Size => Overhead + Stream.FullKey.Length + Events.Length + (Context?.Length ?? 0) + SizeOf(Types) + SizeOf(TraceParent) + SizeOf(TraceState);
 
     public static string NameTypes(List<object?> events) => events is [var only]
         ? NameType(only)
@@ -43,5 +58,13 @@ internal sealed record StoredBatch(
         };
     }
 
+    private static int SizeOf(string? text) => text is null ? 0 : Encoding.UTF8.GetByteCount(text);
+
     private static string NameType(object? item) => item is null ? "null" : TypeNames.InSource(item.GetType());
 }
+
+/// <summary>A subscriber in a copy of an entry.</summary>
+/// <param name="Id">Its <see cref="Subscriber.Id"/>.</param>
+/// <param name="Skipped">The number of the batch's first events that it does not get.</param>
+[GenerateSerializer, Immutable, Alias("gossip.streams.waiting-subscriber")]
+internal readonly record struct WaitingSubscriber([property: Id(0)] string Id, [property: Id(1)] int Skipped);

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Gossip;
+using Gossip.Operations;
 using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
@@ -21,8 +23,9 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
     private readonly BackgroundJobs _jobs;
     private readonly SubscriberDirectory _directory;
     private readonly ClassRecorder? _recorder;
-    private readonly EntryRemover _remover;
     private readonly DeliveryHost _host;
+    private readonly BacklogCommands _commands;
+    private readonly ConcurrentDictionary<PartitionReader, CancellationToken> _readers = [];
     private readonly CancellationTokenSource _stop = new();
 
     public StreamDelivery(string provider, IServiceProvider services)
@@ -34,20 +37,46 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         _jobs = new BackgroundJobs(_node, _log);
         _directory = new SubscriberDirectory(provider, services);
         _recorder = _directory.Classes is { } classes ? new ClassRecorder(provider, classes, services) : null;
-        _remover = new EntryRemover(_node.Store.Queues);
         var limits = new DeliveryLimits { BatchesPerCall = Math.Max(1, services.GetOptionsByName<StreamPullingAgentOptions>(provider).BatchContainerBatchSize) };
         var calls = new SubscriberCalls(provider, _directory, _log, services);
-        _host = new DeliveryHost(limits, _directory, calls, _remover, _log, services.GetRequiredService<StreamMetrics>().Of(provider));
+        var metrics = services.GetRequiredService<StreamMetrics>().Of(provider);
+        _host = new DeliveryHost(limits, _directory, calls, new EntryRemover(_node.Store.Queues), _log, metrics);
+        metrics.ListWaiting = () => _host.Run(static (engine, _) => BacklogReport.ListUnconfirmed(engine).ToList());
+        _commands = new BacklogCommands(provider, _host, services.GetRequiredService<Serializer>(), _log);
         Balancer = new PartitionBalancer(provider, services);
     }
+
+    public string Provider => _provider;
 
     public PartitionBalancer Balancer { get; }
 
     /// <inheritdoc cref="EntryRemover.Done"/>
-    public Task Removed => _remover.Done;
+    public Task Removed => _host.Removed;
 
     /// <inheritdoc cref="BackgroundJobs.Problems"/>
     public IEnumerable<string> Problems => _jobs.Problems;
+
+    /// <summary>Lists what waits on this silo.</summary>
+    public List<WaitingQueue> ListWaiting() => _host.Run(static (engine, _) => BacklogReport.List(engine, new(BacklogVerb.List)));
+
+    /// <summary>Answers a skip or a discard only when the store has it, so that no crash brings the events back.</summary>
+    public async Task<BacklogReply> AnswerAsync(BacklogRequest request, string sender, CancellationToken cancellationToken)
+    {
+        var reply = _commands.Run(request, sender);
+        if (request is { Verb: BacklogVerb.Discard, Namespace: null, Stream: null, Subscriber: { } grainClass } && _recorder is not null
+            && await _recorder.ForgetAsync(grainClass, cancellationToken).ConfigureAwait(false))
+        {
+            _log.OnForgotten(grainClass, sender);
+        }
+
+        if (request.Verb is BacklogVerb.Skip or BacklogVerb.Discard && reply.Namespaces.Length > 0)
+        {
+            await Task.WhenAll(_readers.Select(static each => each.Key.CopyAsync(TimeSpan.Zero, each.Value))).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Removed.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        return reply;
+    }
 
     /// <summary>The others know this silo's provider and classes before it becomes active, and so before it can publish to them.</summary>
     public void Participate(ISiloLifecycle lifecycle)
@@ -60,11 +89,13 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
     /// <summary>Delivers the events of a partition until the token fires.</summary>
     public async Task ReadAsync(int partition, CancellationToken stop)
     {
-        var reader = new PartitionReader(_provider, partition, _node.Store.Queues, _host, _services.GetRequiredService<Serializer>(), _log);
+        var reader = new PartitionReader(_provider, partition, _host, _log, _services);
+        _readers[reader] = stop;
         List<Task> jobs =
         [
             _jobs.RepeatAsync($"read partition {partition}", reader.FollowAsync, CheckPause, stop),
             _jobs.RepeatAsync($"look for deleted entries in partition {partition}", reader.DropDeletedAsync, CheckPause, stop),
+            _jobs.RepeatAsync($"store what waits in partition {partition}", token => reader.CopyAsync(DeliveryLimits.CopyAfter, token), CheckPause, stop),
         ];
         if (partition == 0 && _directory.OwnStorage is { } storage)
         {
@@ -73,6 +104,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         }
 
         await Task.WhenAll(jobs).ConfigureAwait(false);
+        _readers.TryRemove(reader, out _);
         reader.DropAll();
     }
 

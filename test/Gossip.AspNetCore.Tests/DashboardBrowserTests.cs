@@ -10,51 +10,22 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Xunit;
+using static Gossip.AspNetCore.Tests.DashboardBrowser;
 
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Looks at the dashboard with the Chromium of this machine. The long tests leave pictures in <c>artifacts/dashboard</c>.</summary>
 [Real]
-public sealed class DashboardBrowserTests : IAsyncDisposable
+public sealed class DashboardBrowserTests
 {
     private const string Markup = "<img src=x onerror=alert(1)>";
 
-    private static readonly string[] Flags =
-    [
-        "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
-    ];
-
-    private readonly List<string> _complaints = [];
-    private IPlaywright? _playwright;
-    private IBrowser? _browser;
-
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
-
-    private async Task LaunchAsync()
-    {
-        var chromium = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Select(static folder => Path.Combine(folder, "chromium"))
-            .FirstOrDefault(File.Exists);
-        Skipping.Unless(chromium is not null, "There is no chromium on PATH. On Debian: apt-get install chromium.");
-        Assertions.SetDefaultExpectTimeout(60_000); // the usual 5 s are too short on a busy machine
-        _playwright = await Playwright.CreateAsync();
-        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = chromium, Args = Flags });
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (_browser is not null)
-        {
-            await _browser.DisposeAsync();
-        }
-
-        _playwright?.Dispose();
-    }
 
     [Fact]
     public async Task Page_shows_the_cluster_live_and_its_text_as_text()
     {
-        await LaunchAsync();
+        await using var browser = await LaunchAsync();
         await using var cluster = await GossipTestCluster.StartAsync(
             ["a", "b", "c", "d", "e", Markup + "f"],
             static options => options.Tags.Add(options.NodeId is "a" or "b" ? "web" : "worker"),
@@ -66,7 +37,7 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
         await cluster.AddAsync(Markup + "g", cancellationToken: Cancel); // before the page is open
         await cluster.UntilAsync(() => cluster["a"].View.InState(MemberState.Alive).Count() == 7, cancellationToken: Cancel);
-        var page = await OpenAsync(application.Urls.First());
+        var page = await browser.OpenAsync(application.Urls.First());
 
         await Expect(page, "h1").ToHaveTextAsync(cluster["a"].Options.ClusterName);
         await Expect(page, "#alive").ToHaveTextAsync("7 alive");
@@ -91,17 +62,17 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         await page.FillAsync("#filter", ">key");
         await Expect(page, "#rows .name").ToHaveTextAsync(["c"]);
         await Expect(page, "main :is(img, b)").ToHaveCountAsync(0);
-        Assert.Empty(_complaints);
+        Assert.Empty(browser.Complaints);
     }
 
     [Fact]
     public async Task Page_shows_a_lock_store_that_is_down_while_the_table_works()
     {
-        await LaunchAsync();
+        await using var browser = await LaunchAsync();
         await using var cluster = await GossipTestCluster.StartAsync("a", "b", "c");
         await cluster.RunAsync(cluster["a"].Store.SetAsync("key", "value", Cancel), Cancel);
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
-        var page = await OpenAsync(application.Urls.First());
+        var page = await browser.OpenAsync(application.Urls.First());
         await Expect(page, "#voters .Alive").ToHaveCountAsync(6);
         await Expect(page, "#quorum, #coordination").ToHaveTextAsync(["available", "available"]);
         await Expect(page, "#troubles").ToBeEmptyAsync();
@@ -118,22 +89,22 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         await Expect(page, "#voters tr").ToHaveTextAsync(["ain memoryin memory", "b–missing", "c–missing"]);
         await Expect(page, "#locks-note").ToHaveTextAsync("The locks cannot be read at present.");
         await SaveAsync(page, "down");
-        Assert.Empty(_complaints);
+        Assert.Empty(browser.Complaints);
     }
 
     [Fact]
     public async Task Page_advises_no_recovery_that_the_node_does_not_advise()
     {
-        await LaunchAsync();
+        await using var browser = await LaunchAsync();
         await using var cluster = await GossipTestCluster.StartAsync("a");
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
-        var page = await OpenAsync(application.Urls.First());
+        var page = await browser.OpenAsync(application.Urls.First());
         await Expect(page, "#quorum").ToHaveTextAsync("available");
 
         // A real node is in this state only for a moment.
         var shown = await page.EvaluateAsync<string>("""
             () => {
-              showRegisters({ ...latest.table, hasQuorum: false, diagnosis: 'b has not opened its store yet.' }, []);
+              showTroubles({ ...latest.table, hasQuorum: false, diagnosis: 'b has not opened its store yet.' }, [], []);
               return at('troubles').textContent;
             }
             """);
@@ -144,11 +115,11 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
     [Fact]
     public async Task Page_reconnects_after_502_and_after_silence()
     {
-        await LaunchAsync();
+        await using var browser = await LaunchAsync();
         await using var cluster = await GossipTestCluster.StartAsync("a");
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
         await using var proxy = await FailingProxy.StartAsync(application.Urls.First());
-        var page = await OpenAsync(proxy.Url, prepare: static page => page.Clock.InstallAsync());
+        var page = await browser.OpenAsync(proxy.Url, prepare: static page => page.Clock.InstallAsync());
         await Expect(page, "#live").ToHaveTextAsync("live");
 
         proxy.IsDown = true;
@@ -183,10 +154,10 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
     [Long]
     public async Task Page_shows_real_silos_and_fits_its_window()
     {
-        await LaunchAsync();
+        await using var browser = await LaunchAsync();
         await using var cluster = new LocalCluster { StopsAtOnce = true };
         await using var shop = await Shop.StartAsync(cluster);
-        var page = await OpenAsync(cluster.Hosts<WebApplication>()[0].Urls.First());
+        var page = await browser.OpenAsync(cluster.Hosts<WebApplication>()[0].Urls.First());
         await Expect(page, "#alive").ToHaveTextAsync("6 alive");
         await cluster.KillAsync(cluster[^1]);
         await cluster.Hosts<WebApplication>()[0].Services.GetRequiredService<GossipNode>()
@@ -207,29 +178,29 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
             await page.WaitForFunctionAsync("time => latest.time > time", time, new() { PollingInterval = 50, Timeout = 60_000 });
         }
 
-        await FitAsync(page, "light");
+        await FitAsync(browser, page, "light");
         await page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Dark });
-        await FitAsync(page, "dark");
+        await FitAsync(browser, page, "dark");
         await page.SetViewportSizeAsync(360, 800);
-        await FitAsync(page, "phone");
+        await FitAsync(browser, page, "phone");
     }
 
     [Fact]
     [Long]
     public async Task Page_stays_short_with_200_members_and_opens_by_keyboard()
     {
-        await LaunchAsync();
+        await using var browser = await LaunchAsync();
         await using var cluster = await GossipTestCluster.StartAsync("a");
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
         var states = string.Join(',', Enumerable.Range(1, 10).Select(static tick => JsonSerializer.Serialize(State(200, tick))));
-        var page = await OpenAsync(application.Urls.First(), page => page.AddInitScriptAsync(
+        var page = await browser.OpenAsync(application.Urls.First(), page => page.AddInitScriptAsync(
             $"window.EventSource = class {{ constructor() {{ setTimeout(() => [{states}].forEach(data => this.onmessage({{ data }}))); }} close() {{ }} }};"));
 
         await Expect(page, "#rows tr").ToHaveCountAsync(12);
         await Expect(page, "#rows .state >> nth=0").ToHaveTextAsync("Dead");
-        await FitAsync(page, "many");
+        await FitAsync(browser, page, "many");
         await page.SetViewportSizeAsync(360, 800);
-        await FitAsync(page, "many-phone");
+        await FitAsync(browser, page, "many-phone");
 
         await page.Keyboard.PressAsync("Tab");
         await page.Keyboard.TypeAsync("web-19");
@@ -240,8 +211,6 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         await Expect(page, "#rows-more").ToBeFocusedAsync();
     }
 
-    private static ILocatorAssertions Expect(IPage page, string selector) => Assertions.Expect(page.Locator(selector));
-
     private static async Task SaveAsync(IPage page, string name)
     {
         if (LongAttribute.IsWanted)
@@ -250,11 +219,11 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
         }
     }
 
-    private async Task FitAsync(IPage page, string name)
+    private static async Task FitAsync(DashboardBrowser browser, IPage page, string name)
     {
         await SaveAsync(page, name);
         Assert.Equal(0, await page.EvaluateAsync<int>("document.documentElement.scrollWidth - innerWidth"));
-        Assert.Empty(_complaints);
+        Assert.Empty(browser.Complaints);
     }
 
     /// <summary>An invented cluster, as the page gets it: a few members have failed, and some texts are long.</summary>
@@ -295,9 +264,8 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
                 why = Condition(index) == "Dead"
                     ? new[]
                     {
-                        "14:02:11.204 did not answer a direct probe (web-1)",
-                        "14:02:11.206 refused a TCP connection (web-1)",
-                        "14:02:12.410 did not refute in time and was declared dead (web-1)",
+                        new { time = 1_800_000_000_000, text = "did not refute in time and was declared dead (web-1)" },
+                        new { time = 1_799_999_998_800, text = "refused a TCP connection (web-1)" },
                     }
                     : [],
                 activity = Condition(index) == "Dead"
@@ -325,16 +293,5 @@ public sealed class DashboardBrowserTests : IAsyncDisposable
                 new { name = "leader/billing", id = Id(4), holder = Name(4), address = Address(4), token = 12, isShared = false },
             },
         });
-    }
-
-    private async Task<IPage> OpenAsync(string url, Func<IPage, Task>? prepare = null)
-    {
-        var page = await _browser!.NewPageAsync(new() { ViewportSize = new() { Width = 1280, Height = 800 } });
-        page.Console += (_, message) => _complaints.Add(message.Text);
-        page.PageError += (_, error) => _complaints.Add(error);
-        page.Dialog += (_, dialog) => _complaints.Add(dialog.Message);
-        await (prepare?.Invoke(page) ?? Task.CompletedTask);
-        await page.GotoAsync(url + "/cluster");
-        return page;
     }
 }

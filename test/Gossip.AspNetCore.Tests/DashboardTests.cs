@@ -18,6 +18,9 @@ namespace Gossip.AspNetCore.Tests;
 [Real]
 public sealed class DashboardTests
 {
+    /// <summary>The sign of life between two updates.</summary>
+    private const string Beat = "data: {}";
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -105,9 +108,9 @@ public sealed class DashboardTests
         {
             var line = await events.ReadLineAsync(Cancel).AsTask().InTime();
             Assert.NotNull(line);
-            if (line.Length == 0)
+            if (line is "" or Beat)
             {
-                return false; // the end of an event
+                return false;
             }
 
             using var state = JsonDocument.Parse(line["data: ".Length..]);
@@ -194,7 +197,7 @@ public sealed class DashboardTests
         using var client = new HttpClient();
         using var events = new StreamReader(await client.GetStreamAsync(application.Urls.First() + "/cluster/events", Cancel));
         JsonElement state = default;
-        await Awaiting.UntilAsync(async () => await events.ReadLineAsync(Cancel) is { Length: > 0 } line
+        await Awaiting.UntilAsync(async () => await events.ReadLineAsync(Cancel) is { Length: > 0 } and not Beat and var line
             && (state = JsonElement.Parse(line["data: ".Length..])).GetProperty("areLocksKnown").GetBoolean());
 
         var (member, table) = (state.GetProperty("members")[0], state.GetProperty("table"));

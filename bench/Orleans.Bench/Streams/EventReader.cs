@@ -7,8 +7,9 @@ namespace Orleans.Bench.Streams;
 /// <summary>An event.</summary>
 /// <param name="SentAt">For a single event, the timestamp of its publication, and otherwise zero. All processes of a machine have the same clock.</param>
 /// <param name="Body">Its content.</param>
+/// <param name="FailsUntil">The timestamp until which its consumer throws.</param>
 [GenerateSerializer]
-internal sealed record Tick(long SentAt, byte[] Body);
+internal sealed record Tick(long SentAt, byte[] Body, long FailsUntil = 0);
 
 internal interface IEventReader : IGrainWithStringKey;
 
@@ -32,6 +33,11 @@ internal sealed class EventReader : Grain, IEventReader
     public override Task OnActivateAsync(CancellationToken cancellationToken) =>
         this.GetStreamProvider(StreamRows.Provider).GetStream<Tick>(StreamRows.Provider, this.GetPrimaryKeyString()).SubscribeAsync(static (tick, _) =>
         {
+            if (tick.FailsUntil != 0 && Stopwatch.GetTimestamp() < tick.FailsUntil)
+            {
+                throw new InvalidOperationException("This consumer is stuck.");
+            }
+
             if (tick.SentAt != 0)
             {
                 Delays.Enqueue(Stopwatch.GetElapsedTime(tick.SentAt).TotalMilliseconds);

@@ -20,6 +20,9 @@ internal sealed class StreamRows(SiloProcess[] silos, IHost client, Cancellation
     private const int NewStreams = 10_000;
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(4);
 
+    /// <summary>The time in which stuck streams are published, and their pauses reach the longest.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
+
     private long _published;
 
     private IClusterClient Cluster => client.Services.GetRequiredService<IClusterClient>();
@@ -41,6 +44,8 @@ internal sealed class StreamRows(SiloProcess[] silos, IHost client, Cancellation
             await CompareAsync("one event, from publisher to consumer, ms", static side => side.MeasureSingleAsync());
             await ours.PrintDrainsAsync();
             await ours.PrintNeighboursAsync();
+            await ours.PrintStuckAsync(NewStreams / 4, rounds);
+            await ours.PrintStuckAsync(NewStreams, rounds);
             return 0;
 
             async Task CompareAsync(string row, Func<StreamRows, Task<double>> measure)
@@ -106,13 +111,32 @@ internal sealed class StreamRows(SiloProcess[] silos, IHost client, Cancellation
     private async Task<double> MeasureNewStreamsAsync()
     {
         var clock = Stopwatch.StartNew();
-        var options = new ParallelOptions { MaxDegreeOfParallelism = Publishers, CancellationToken = cancellationToken };
-        var provider = Cluster.GetStreamProvider(Provider);
-        var tick = new Tick(0, RandomNumberGenerator.GetBytes(SmallBody));
-        await Parallel.ForAsync(0, NewStreams, options, async (_, _) => await provider.GetStream<Tick>(Provider, $"{Guid.NewGuid():N}").OnNextAsync(tick));
+        await PublishToNewStreamsAsync(NewStreams, new Tick(0, RandomNumberGenerator.GetBytes(SmallBody)));
         _published += NewStreams;
         await WaitUntilHandledAsync();
         return NewStreams / clock.Elapsed.TotalSeconds;
+    }
+
+    private Task PublishToNewStreamsAsync(int streams, Tick tick) => Parallel.ForAsync(
+        0,
+        streams,
+        new ParallelOptions { MaxDegreeOfParallelism = Publishers, CancellationToken = cancellationToken },
+        async (_, _) => await Cluster.GetStreamProvider(Provider).GetStream<Tick>(Provider, $"{Guid.NewGuid():N}").OnNextAsync(tick));
+
+    /// <summary>Compares the full rate of healthy streams beside stuck ones with that before and after.</summary>
+    private async Task PrintStuckAsync(int streams, int rounds)
+    {
+        var before = await MeasureRateAsync(rounds * Round, SmallBody);
+        var mendedAt = Stopwatch.GetTimestamp() + (long)((Settling + ((rounds + 1) * Round)).TotalSeconds * Stopwatch.Frequency);
+        var settled = Task.Delay(Settling, cancellationToken);
+        await PublishToNewStreamsAsync(streams, new Tick(0, [], mendedAt));
+        await settled;
+        var beside = await MeasureRateAsync(rounds * Round, SmallBody);
+        _published += streams;
+        await WaitUntilHandledAsync();
+        var drain = Stopwatch.GetElapsedTime(mendedAt);
+        var alone = (before + await MeasureRateAsync(rounds * Round, SmallBody)) / 2;
+        Console.WriteLine($"Beside {streams} stuck streams, the others have {beside / alone:0.00} of their rate. They drain in {drain.TotalSeconds:0.0} s.");
     }
 
     private async Task<double> MeasureSingleAsync()

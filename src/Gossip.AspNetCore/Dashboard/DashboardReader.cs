@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Operations;
 using Gossip.Silos;
 
 namespace Gossip.AspNetCore;
@@ -49,7 +50,8 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         var locks = ListLocksAsync(node, table, cancellationToken);
         var silos = RefreshSilosAsync(node, table, cancellationToken);
         var silences = node.Messages.HostLink.FindSilentSilosAsync(cancellationToken);
-        await Task.WhenAll(members, locks, silos, silences).ConfigureAwait(false);
+        var streams = ReadStreamsAsync(node, cancellationToken);
+        await Task.WhenAll(members, locks, silos, silences, streams).ConfigureAwait(false);
 
         var held = await locks.ConfigureAwait(false);
         var (topics, hasMoreTopics) = DashboardTopic.List(node.Topics, view);
@@ -64,7 +66,8 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
             AreLocksKnown = held is not null,
             AreSilosCurrent = !areSilosOfTable || await silos.ConfigureAwait(false),
             AreSilosOfGossip = !areSilosOfTable,
-            Silos = DashboardSilo.List(SiloMembers.WithSilences(listedSilos, await silences.ConfigureAwait(false))),
+            Silos = DashboardSilo.List([.. SiloMembers.WithSilences(listedSilos.Select(events.WithNode), await silences.ConfigureAwait(false))]),
+            Streams = await streams.ConfigureAwait(false),
             Topics = topics,
             HasMoreTopics = hasMoreTopics,
         };
@@ -76,8 +79,21 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         var explanation = explain ? node.ExplainAsync(member.Id, cancellationToken) : Task.FromResult<Explanation?>(null);
         await Task.WhenAll(activity, explanation).ConfigureAwait(false);
 
-        var reasons = (await explanation.ConfigureAwait(false))?.DescribeEvidence() ?? [];
+        var why = await explanation.ConfigureAwait(false);
+        var reasons = why?.Evidence.Reverse().Select(item => new DashboardReason(item.Time.ToUnixTimeMilliseconds(), why.Describe(item))) ?? [];
         return DashboardMember.Of(member, await activity.ConfigureAwait(false), [.. reasons]);
+    }
+
+    private static async Task<DashboardStreams?> ReadStreamsAsync(GossipNode node, CancellationToken cancellationToken)
+    {
+        if (!StreamReaders.List(node.View).Any())
+        {
+            return null;
+        }
+
+        var request = new BacklogRequest(BacklogVerb.List) { Limit = DashboardStreams.MaxListed };
+        var reply = await node.AskStreamReadersAsync(request, VoterTimeout, cancellationToken).ConfigureAwait(false);
+        return DashboardStreams.Of(reply, TimeProvider.System.GetUtcNow());
     }
 
     private static async Task<TableStatus?> ReadStatusAsync(GossipNode node, CancellationToken cancellationToken)

@@ -19,6 +19,12 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
         "This page needs authorization, except for local browsers in the Development environment. "
         + "Call RequireAuthorization() on the result of MapGossipDashboard, or AllowAnonymous() to admit everyone.";
 
+    /// <summary>An update can take longer than the 5 s after which the page says that its node is silent, as in an outage or a large cluster.</summary>
+    private static readonly TimeSpan BeatPeriod = TimeSpan.FromSeconds(2.5);
+
+    /// <summary>A sign of life between two updates.</summary>
+    private static readonly byte[] Beat = [.. "data: {}\n\n"u8];
+
     private readonly DashboardFeed _feed = new(services.GetRequiredService<GossipNode>, reader);
 
     public static async Task ServePageAsync(HttpContext context)
@@ -54,14 +60,25 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
         {
             for (byte[]? last = null; ;)
             {
-                last = await _feed.NextAsync(last, cancellation.Token).ConfigureAwait(false);
-                await context.Response.Body.WriteAsync(last, cancellation.Token).ConfigureAwait(false);
-                await context.Response.Body.FlushAsync(cancellation.Token).ConfigureAwait(false);
+                var next = _feed.NextAsync(last, cancellation.Token);
+                while (last is not null && await Task.WhenAny(next, Task.Delay(BeatPeriod, TimeProvider.System, cancellation.Token)).ConfigureAwait(false) != next)
+                {
+                    await SendAsync(Beat).ConfigureAwait(false);
+                }
+
+                last = await next.ConfigureAwait(false);
+                await SendAsync(last).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
         {
             // The viewer has disconnected, or the application is shutting down.
+        }
+
+        async Task SendAsync(byte[] bytes)
+        {
+            await context.Response.Body.WriteAsync(bytes, cancellation.Token).ConfigureAwait(false);
+            await context.Response.Body.FlushAsync(cancellation.Token).ConfigureAwait(false);
         }
     }
 

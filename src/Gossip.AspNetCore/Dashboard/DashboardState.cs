@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json.Serialization;
+using Gossip.Operations;
 using Gossip.Silos;
 
 namespace Gossip.AspNetCore;
@@ -34,6 +35,9 @@ internal sealed record DashboardState(long Time, string State, bool AllowsChange
     public ImmutableArray<DashboardTopic> Topics { get; init; } = [];
 
     public bool HasMoreTopics { get; init; }
+
+    /// <summary>Null if no silo has a stream provider.</summary>
+    public DashboardStreams? Streams { get; init; }
 }
 
 /// <summary>A change of a member, or a warning of the node.</summary>
@@ -41,7 +45,38 @@ internal sealed record DashboardState(long Time, string State, bool AllowsChange
 /// <param name="Kind">The member's new state, or <c>Started</c>, <c>Removed</c> or <c>Warning</c>.</param>
 /// <param name="Member">The name of the member. Null for a warning.</param>
 /// <param name="Text">What happened.</param>
-internal sealed record DashboardEvent(long Time, string Kind, string? Member, string Text);
+internal sealed record DashboardEvent(long Time, string Kind, string? Member, string Text)
+{
+    /// <summary>Stays the same when a warning is repeated, so that the page keeps it open.</summary>
+    public string Id { get; init; } = "";
+}
+
+/// <summary>An observation about a member. The page shows its time in the viewer's zone.</summary>
+internal sealed record DashboardReason(long Time, string Text);
+
+/// <summary>The Orleans streams whose events have waited for some seconds, the oldest first.</summary>
+/// <param name="Stuck">The first of them.</param>
+/// <param name="HasMore">Whether there may be others.</param>
+/// <param name="Failures">A sentence for each silo that has not answered.</param>
+internal sealed record DashboardStreams(ImmutableArray<DashboardStream> Stuck, bool HasMore, string[] Failures)
+{
+    public const int MaxListed = 50;
+
+    private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5);
+
+    public static DashboardStreams Of(BacklogReply reply, DateTimeOffset now)
+    {
+        var stuck = reply.Streams.Where(row => now - row.Since >= StuckAfter).Select(static row => new DashboardStream(
+            DashboardJson.Shorten($"{row.Provider}/{row.Namespace}/{row.Stream}", DashboardJson.MaxMessageLength),
+            row.Subscriber is null ? null : DashboardJson.Shorten(row.Subscriber, DashboardJson.MaxValueLength),
+            row.Events,
+            row.Since.ToUnixTimeMilliseconds(),
+            row.Error)).ToImmutableArray();
+        return new(stuck, HasMore: stuck.Length == MaxListed, reply.Failures);
+    }
+}
+
+internal sealed record DashboardStream(string Name, string? Subscriber, long Events, long Since, string? Error);
 
 /// <summary>A member, with the activity that it reported.</summary>
 internal sealed record DashboardMember(
@@ -52,7 +87,7 @@ internal sealed record DashboardMember(
     bool IsLocal,
     string Version,
     IEnumerable<string> Tags,
-    IEnumerable<string> Why,
+    IEnumerable<DashboardReason> Why,
     NodeActivity? Activity,
     double? RoundTrip,
     string? Probed,
@@ -62,7 +97,10 @@ internal sealed record DashboardMember(
     /// <summary>The most keys of one member. Every update repeats the metadata of all members.</summary>
     public const int MaxMetadata = 32;
 
-    public static DashboardMember Of(ClusterMember member, NodeActivity? activity, string[] reasons) => new(
+    /// <summary>Whether its port refuses connections, or its connections were closed. A lost machine would only be silent.</summary>
+    public bool HasEnded { get; init; }
+
+    public static DashboardMember Of(ClusterMember member, NodeActivity? activity, DashboardReason[] reasons) => new(
         DashboardJson.FormatId(member.Id),
         member.Id.DisplayName,
         member.WebAddress is null ? member.Address.ToString() : member.WebAddress.ToString(),
@@ -76,7 +114,10 @@ internal sealed record DashboardMember(
         activity?.Probed is { } probed ? DashboardJson.FormatId(probed) : null,
         [.. member.Metadata.OrderBy(static entry => entry.Key, StringComparer.Ordinal).Take(MaxMetadata)
             .Select(static entry => KeyValuePair.Create(entry.Key, DashboardJson.Shorten(entry.Value.ToString(), DashboardJson.MaxValueLength)))],
-        member.Metadata.Count);
+        member.Metadata.Count)
+    {
+        HasEnded = member.State == MemberState.Dead && (member.Refuses || member.IsLifelineClosed),
+    };
 }
 
 /// <summary>The status of a register: the table, or the lock store in the table's <see cref="Coordination"/>.</summary>
@@ -104,9 +145,9 @@ internal sealed record DashboardLock(string Name, string Id, string Holder, stri
 /// <summary>An Orleans silo. Its address has no generation, and a silo whose row is unreadable has an empty name.</summary>
 internal sealed record DashboardSilo(string Name, string Status, string Address, string? Cordon, string? Silence = null)
 {
-    public static ImmutableArray<DashboardSilo> List(IEnumerable<SiloEntry> silos) =>
+    public static ImmutableArray<DashboardSilo> List(IReadOnlyCollection<SiloEntry> silos) =>
     [
-        .. silos.Select(static silo => new DashboardSilo(
+        .. SiloRuns.MarkEnded(silos).Select(static silo => new DashboardSilo(
             DashboardJson.Shorten(silo.Node ?? silo.Name ?? "", DashboardJson.MaxValueLength),
             silo.Status,
             DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),

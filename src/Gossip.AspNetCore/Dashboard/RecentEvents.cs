@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Silos;
 
 namespace Gossip.AspNetCore;
 
@@ -8,16 +9,27 @@ internal sealed class RecentEvents
 {
     public const int Capacity = 100;
 
+    private const int MaxSilos = 1000;
+
     /// <summary>The name of the log message about a suspected or dead member. The change of the member is an event already.</summary>
     private const string MemberWarning = "StateWorsened";
 
     private readonly Lock _gate = new();
     private readonly List<Entry> _entries = [];
 
+    /// <summary>The nodes of the latest silos, by their addresses. A view forgets a silo's address when its node restarts.</summary>
+    private readonly OrderedDictionary<string, NodeId> _nodes = new(StringComparer.Ordinal);
+    private long _count;
+
     /// <summary>Records the events of a node until it stops.</summary>
     public void Follow(GossipNode node)
     {
         var first = node.View;
+        foreach (var member in first.Members)
+        {
+            RememberSilo(member);
+        }
+
         if (first.Members.FirstOrDefault(static member => member.IsLocal) is { } self)
         {
             Add(new Entry("Started", "began to record events") { Member = self });
@@ -43,13 +55,23 @@ internal sealed class RecentEvents
         lock (_gate)
         {
             return [.. Enumerable.Reverse(_entries).Select(entry => new DashboardEvent(
-                entry.Time, entry.Kind, entry.Member is { } member ? (view.Find(member.Id) ?? member).Name : null, entry.Text))];
+                entry.Time, entry.Kind, entry.Member is { } member ? (view.Find(member.Id) ?? member).Name : null, entry.Text) { Id = entry.Id })];
+        }
+    }
+
+    /// <summary>Adds the name of a silo's node, if this node has ever seen that.</summary>
+    public SiloEntry WithNode(SiloEntry silo)
+    {
+        lock (_gate)
+        {
+            return silo.Node is null && _nodes.TryGetValue(silo.Address, out var node) ? silo with { Node = node.DisplayName } : silo;
         }
     }
 
     internal void OnMemberChanged(ClusterChange change, ClusterView first)
     {
         var member = change.Member;
+        RememberSilo(member);
         var text = (change.Kind, member.State) switch
         {
             (ClusterChangeKind.Updated, _) => null,
@@ -77,6 +99,17 @@ internal sealed class RecentEvents
         }
     }
 
+    private void RememberSilo(ClusterMember member)
+    {
+        lock (_gate)
+        {
+            if (SiloMetadata.AddressOf(member) is { } address && _nodes.TryAdd(address, member.Id) && _nodes.Count > MaxSilos)
+            {
+                _nodes.RemoveAt(0);
+            }
+        }
+    }
+
     private void Add(Entry entry)
     {
         lock (_gate)
@@ -88,12 +121,15 @@ internal sealed class RecentEvents
                 _entries.RemoveAt(0);
             }
 
-            _entries.Add(entry with { Time = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() });
+            var id = entry.Warning is { } warning ? $"{warning}" : $"{++_count}";
+            _entries.Add(entry with { Id = id, Time = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() });
         }
     }
 
     private sealed record Entry(string Kind, string Text)
     {
+        public string Id { get; init; } = "";
+
         public long Time { get; init; }
 
         public ClusterMember? Member { get; init; }

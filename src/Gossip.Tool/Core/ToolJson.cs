@@ -16,6 +16,7 @@ namespace Gossip.Tool;
     Converters = [typeof(GossipJsonConverter)])]
 [JsonSerializable(typeof(AgentCommandEnded))]
 [JsonSerializable(typeof(AgentStarted))]
+[JsonSerializable(typeof(Operations.BacklogEvent))]
 [JsonSerializable(typeof(ClusterMember))]
 [JsonSerializable(typeof(Explanation))]
 [JsonSerializable(typeof(Finding))]
@@ -49,6 +50,7 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(TargetResult))]
 [JsonSerializable(typeof(TopVerb.Row))]
 [JsonSerializable(typeof(VoterRemoved))]
+[JsonSerializable(typeof(WaitingStreams))]
 internal sealed partial class ToolJson : JsonSerializerContext
 {
     /// <summary>Writes one line. The default encoder escapes every character that a terminal could treat as a control code.</summary>

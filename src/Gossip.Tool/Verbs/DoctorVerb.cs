@@ -95,12 +95,25 @@ internal static class DoctorVerb
             yield break;
         }
 
+        await foreach (var finding in ExamineClusterAsync(call, node, options))
+        {
+            yield return finding;
+        }
+    }
+
+    private static async IAsyncEnumerable<Finding> ExamineClusterAsync(Call call, GossipNode node, GossipOptions options)
+    {
         foreach (var finding in await MemberCheck.RunAsync(node, options, call.Timeout, call.Token))
         {
             yield return finding;
         }
 
         foreach (var finding in await MajorityCheck.RunAsync(call, node, expectsTable: options.Table is not null))
+        {
+            yield return finding;
+        }
+
+        foreach (var finding in await StreamCheck.RunAsync(node, call.Timeout, call.Token))
         {
             yield return finding;
         }

@@ -1,3 +1,4 @@
+using Gossip.Operations;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
@@ -28,6 +29,8 @@ public sealed partial class GossipNode
 
     /// <summary>Whether a request to leave has signalled the host. A host that was started without waiting for that signal keeps running.</summary>
     internal bool IsHostAskedToStop => _isHostAskedToStop;
+
+    internal BacklogRequests BacklogRequests { get; }
 
     /// <summary>
     /// Declares for the whole cluster that a dead member will not come back. Other members stop contacting it and omit it from their views. If the member
@@ -89,6 +92,10 @@ public sealed partial class GossipNode
     /// <exception cref="GossipStateException">The node is not running.</exception>
     internal Task<string?> GetHealthProblemsAsync(NodeId id, CancellationToken cancellationToken = default) =>
         _healthReports.GetHealthProblemsAsync(id, cancellationToken);
+
+    /// <summary>Asks all silos that deliver the events of Orleans streams.</summary>
+    internal Task<BacklogReply> AskStreamReadersAsync(BacklogRequest request, TimeSpan timeout, CancellationToken cancellationToken) =>
+        BacklogRequests.AskAsync(Silos.StreamReaders.List(View), request, timeout, cancellationToken);
 
     /// <summary>Atomically changes the tags and metadata of any member that allows it (see <see cref="GossipOptions.AllowUpdates"/>).</summary>
     /// <param name="member">The member to change. This node can always change itself.</param>

@@ -32,11 +32,12 @@ public sealed record Explanation(
     public override string ToString() =>
         string.Join($"{Environment.NewLine}  ", [string.Create(CultureInfo.InvariantCulture, $"{Member} since {Since:HH:mm:ss.fff}"), .. DescribeEvidence()]);
 
+    /// <summary>Describes a piece of evidence, without its time.</summary>
+    internal string Describe(Evidence item) => $"{Describe(item.Kind)} ({(item.Witness == Member.Id ? "the member itself" : item.Witness.DisplayName)})";
+
     /// <summary>Gets one line for each piece of evidence.</summary>
     internal IEnumerable<string> DescribeEvidence() =>
-        from item in Evidence
-        let witness = item.Witness == Member.Id ? "the member itself" : item.Witness.DisplayName
-        select string.Create(CultureInfo.InvariantCulture, $"{item.Time:HH:mm:ss.fff} {Describe(item.Kind)} ({witness})");
+        Evidence.Select(item => string.Create(CultureInfo.InvariantCulture, $"{item.Time:HH:mm:ss.fff} {Describe(item)}"));
 
     private static string Describe(EvidenceKind kind) => kind switch
     {

@@ -8,10 +8,16 @@ namespace Gossip.Silos;
 /// <summary>Spreads which silos deliver the events of a stream provider. The key has a hash of its name, because system metadata is small.</summary>
 internal static class StreamReaders
 {
-    public static string KeyOf(string provider) => $"streams.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(provider)), 0, 6)}";
+    private const string Prefix = "streams.";
+
+    public static string KeyOf(string provider) => $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(provider)), 0, 6)}";
 
     public static Task AnnounceAsync(INodeContext node, string provider, bool isReading, CancellationToken cancellationToken) =>
         node.AnnounceAsync(KeyOf(provider), isReading ? (MetadataValue?)true : null, cancellationToken);
+
+    /// <summary>Lists the silos that have any provider.</summary>
+    public static IEnumerable<ClusterMember> List(ClusterView view) =>
+        view.Present.Where(static member => member.SystemMetadata.Keys.Any(static key => key.StartsWith(Prefix, StringComparison.Ordinal)));
 
     /// <summary>Whether a silo runs 0.14. It announces no provider, and leaves the delivery to Orleans' pulling agents.</summary>
     public static bool HasOldSilo(ClusterView view) => view.Present.Any(static member => member.IsBefore015 && SiloMetadata.AddressOf(member) is not null);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
 using Orleans.LeaseProviders;
+using Orleans.Providers;
 using Orleans.Runtime.Hosting;
 using Orleans.Storage;
 
@@ -79,6 +80,27 @@ public static class GossipStoreSiloBuilderExtensions
         configure(builder.AddGossipGrainStorage(name).Services.AddOptions<GossipGrainStorageOptions>(name));
         return builder;
     }
+
+    /// <summary>
+    /// Adds <see cref="AddGossipGrainStorage(ISiloBuilder, string)"/> as the storage of all grain state that names none. The whole store is limited to 64 MiB,
+    /// and does not grow with more silos.
+    /// </summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <returns>The silo builder.</returns>
+    public static ISiloBuilder AddGossipGrainStorageAsDefault(this ISiloBuilder builder) =>
+        builder.AddGossipGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME);
+
+    /// <inheritdoc cref="AddGossipGrainStorageAsDefault(ISiloBuilder)"/>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="configure">Sets the storage's options.</param>
+    public static ISiloBuilder AddGossipGrainStorageAsDefault(this ISiloBuilder builder, Action<GossipGrainStorageOptions> configure) =>
+        builder.AddGossipGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configure);
+
+    /// <inheritdoc cref="AddGossipGrainStorageAsDefault(ISiloBuilder)"/>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="configure">Configures the storage's options, for example from injected services.</param>
+    public static ISiloBuilder AddGossipGrainStorageAsDefault(this ISiloBuilder builder, Action<OptionsBuilder<GossipGrainStorageOptions>> configure) =>
+        builder.AddGossipGrainStorage(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configure);
 
     /// <summary>Adds a lease provider, which <c>LeaseBasedQueueBalancer</c> uses to distribute stream queues among silos.</summary>
     /// <param name="builder">The silo builder.</param>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Orleans.Concurrency;
 using Orleans.Streams;
 
 namespace Orleans.Streaming.Gossip;
@@ -18,7 +17,7 @@ internal interface IEventConsumer : IGrainExtension
 /// A handler can take longer than the call's timeout. Each repetition would then run it again, and time out too. So a repetition gets the outcome of a
 /// slow call.
 /// </remarks>
-internal sealed class EventConsumer(OrleansInternals orleans, IGrainContextAccessor contexts) : IEventConsumer
+internal sealed class EventConsumer(OrleansInternals orleans, StreamTracing tracing, IGrainContextAccessor contexts) : IEventConsumer
 {
     /// <summary>A quicker call is unlikely to time out twice, and there are too many of them to remember.</summary>
     private static readonly TimeSpan SlowCall = TimeSpan.FromSeconds(1);
@@ -49,7 +48,9 @@ internal sealed class EventConsumer(OrleansInternals orleans, IGrainContextAcces
     private async Task<bool> HandleAsync(IGrainContext context, GuidId subscription, QualifiedStreamId stream, EventBatch[] batches)
     {
         var own = Array.ConvertAll(batches, static batch => batch.Copy());
-        await orleans.DeliverAsync(orleans.GetConsumer(context), subscription, stream, own).ConfigureAwait(false);
+        var consumer = orleans.GetConsumer(context);
+        var span = tracing.StartProcess(stream, own);
+        await tracing.FollowAsync(span, orleans.DeliverAsync(consumer, subscription, stream, own)).ConfigureAwait(false);
         return own[0].WasRead;
     }
 

@@ -14,6 +14,7 @@ namespace Orleans.Streaming.Gossip;
 internal sealed class SubscriberCalls(string provider, SubscriberDirectory directory, StreamLog log, IServiceProvider services)
 {
     private readonly OrleansInternals _orleans = services.GetRequiredService<OrleansInternals>();
+    private readonly StreamTracing _tracing = services.GetRequiredService<StreamTracing>();
     private readonly IGrainFactory _grains = services.GetRequiredService<IGrainFactory>();
     private readonly Serializer _serializer = services.GetRequiredService<Serializer>();
     private readonly GossipNode _node = services.GetRequiredService<GossipNode>();
@@ -38,7 +39,8 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         batches[0].ImportRequestContext();
         if (MayLackOurConsumer(grain) && delivery.Error is not TimeoutException)
         {
-            await _orleans.DeliverAsync(_orleans.GetConsumer(_grains, grain), subscription, stream, batches).ConfigureAwait(false);
+            var span = _tracing.StartProcess(stream, batches);
+            await _tracing.FollowAsync(span, _orleans.DeliverAsync(_orleans.GetConsumer(_grains, grain), subscription, stream, batches)).ConfigureAwait(false);
             return;
         }
 
@@ -74,7 +76,8 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         }
     }
 
-    private EventBatch ToEventBatch(PendingBatch batch) => new(batch.Stored, new EventSequenceTokenV2(batch.Entry.Version, batch.Index), _serializer);
+    private EventBatch ToEventBatch(OwedBatch owed) =>
+        new(owed.Batch.Stored, new EventSequenceTokenV2(owed.Batch.Entry.Place, owed.Batch.Index), owed.Skipped, _serializer);
 
     /// <summary>A node of 0.14 lacks it, and we do not know the release of a client. Clients have an observer for each subscription anyway.</summary>
     private bool MayLackOurConsumer(GrainId grain)

@@ -1,3 +1,4 @@
+using Gossip.Operations;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Microsoft.Extensions.DependencyInjection;
@@ -39,7 +40,7 @@ internal sealed partial class StreamLog(string provider, IServiceProvider servic
         var stream = NameOf(call.Stream.Id);
         if (call is Delivery delivery)
         {
-            var type = TypesOf(delivery.Batches[0].Stored);
+            var type = TypesOf(delivery.Batches[0].Batch.Stored);
             LogWaiting(type, stream, Clean($"{delivery.Queue.Subscriber}"), call.Failures, Describe(call.Error!), call.Failures == 1 ? call.Error : null);
         }
         else
@@ -63,6 +64,17 @@ internal sealed partial class StreamLog(string provider, IServiceProvider servic
             LogFilterFailed(NameOf(stream), error);
         }
     }
+
+    public void OnDiscarded(BacklogRequest request, string sender, long events)
+    {
+        if (events > 0)
+        {
+            var stream = Clean($"{provider}/{request.Namespace ?? "*"}/{request.Stream ?? "*"}");
+            LogDiscarded(Clean(sender), events, stream, Clean(request.Subscriber ?? "*"));
+        }
+    }
+
+    public void OnForgotten(string grainClass, string sender) => LogForgotten(Clean(sender), Clean(grainClass));
 
     public void OnUnreadable(string key, Exception error) => LogUnreadable(key, error);
 
@@ -99,7 +111,7 @@ internal sealed partial class StreamLog(string provider, IServiceProvider servic
 
     [LoggerMessage(981, LogLevel.Warning,
         "An event of type {EventType} in the stream '{Stream}' waits for the subscriber {Subscriber}. Attempt {Failures} has failed. {Reason} "
-        + "The delivery is repeated until the subscriber returns from it, or unsubscribes.")]
+        + "The delivery is repeated. To give up on the event, run `gossip streams skip`.")]
     private partial void LogWaiting(string eventType, string stream, string subscriber, int failures, string reason, Exception? error);
 
     [LoggerMessage(982, LogLevel.Warning, "The events of the stream '{Stream}' wait, because its subscriptions cannot be read. Check the PubSubStore. {Reason}")]
@@ -113,4 +125,10 @@ internal sealed partial class StreamLog(string provider, IServiceProvider servic
 
     [LoggerMessage(985, LogLevel.Warning, "{Problem}")]
     private partial void LogJobFailed(string problem, Exception error);
+
+    [LoggerMessage(986, LogLevel.Warning, "The node {Sender} has removed waiting events ({Events}) of the streams '{Stream}' for the subscribers {Subscriber}.")]
+    private partial void LogDiscarded(string sender, long events, string stream, string subscriber);
+
+    [LoggerMessage(987, LogLevel.Warning, "The node {Sender} has discarded the class {GrainClass}, which no silo has. Events no longer wait for it.")]
+    private partial void LogForgotten(string sender, string grainClass);
 }

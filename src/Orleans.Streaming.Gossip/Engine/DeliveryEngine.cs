@@ -5,15 +5,15 @@ namespace Orleans.Streaming.Gossip;
 
 /// <summary>Decides which batch goes to which subscriber, and when an entry may leave the store. Pure (no I/O or clocks).</summary>
 /// <remarks>
-/// A subscriber owes a confirmation until it has returned from the batch, or a lookup no longer lists it. Nothing else ends that. Two engines may read one
-/// partition at a time, because each delivers in order, and removes only what was confirmed to it.
+/// A subscriber owes a confirmation until it has returned from the batch, or a lookup no longer lists it. Only an operator can also end that. Two engines may
+/// read one partition at a time, because each delivers in order, and removes only what was confirmed to it.
 /// </remarks>
 internal sealed class DeliveryEngine
 {
     private readonly DeliveryLimits _limits;
     private readonly IDeliveryOutput _output;
     private readonly CallSlots _slots;
-    private readonly Dictionary<string, PendingEntry> _entries = new(StringComparer.Ordinal);
+    private readonly PendingEntries _entries;
     private readonly Dictionary<StreamId, StreamState> _streams = [];
     private readonly PriorityQueue<Call, Instant> _pausing = new();
 
@@ -24,30 +24,28 @@ internal sealed class DeliveryEngine
     {
         _limits = limits;
         _output = output;
+        _entries = new PendingEntries(output.Remove);
         _slots = new CallSlots(limits.Calls, limits.CallsPerGrain, _admitted.Enqueue);
     }
 
     /// <summary>When <see cref="Tick"/> is next due.</summary>
     public Instant NextDue => _pausing.TryPeek(out _, out var due) ? due : Instant.Never;
 
-    public IReadOnlyCollection<PendingEntry> Entries => _entries.Values;
+    public IReadOnlyCollection<PendingEntry> Entries => _entries.All;
 
     public IReadOnlyCollection<StreamState> Streams => _streams.Values;
+
+    public StreamState? FindStream(StreamId id) => _streams.GetValueOrDefault(id);
 
     /// <summary>Takes the entries of one read, in the order of their versions.</summary>
     public void Add(Instant now, IEnumerable<PendingEntry> entries)
     {
-        foreach (var entry in entries)
+        foreach (var batch in _entries.Add(now, entries).SelectMany(static entry => entry.Batches))
         {
-            _entries.Add(entry.Key, entry);
-            Settle(entry, 0);
-            foreach (var batch in entry.Batches)
-            {
-                var id = batch.Stored.Stream;
-                var stream = CollectionsMarshal.GetValueRefOrAddDefault(_streams, id, out _) ??= new StreamState(id);
-                stream.Unaddressed.Add(batch);
-                Continue(stream);
-            }
+            var id = batch.Stored.Stream;
+            var stream = CollectionsMarshal.GetValueRefOrAddDefault(_streams, id, out _) ??= new StreamState(id);
+            stream.Unaddressed.Add(batch);
+            Continue(stream);
         }
 
         StartAdmitted(now);
@@ -56,23 +54,61 @@ internal sealed class DeliveryEngine
     /// <summary>Forgets entries that have left the store, or whose partition has left this silo.</summary>
     public void Drop(Func<PendingEntry, bool> isGone)
     {
-        HashSet<StreamId> concerned = [];
-        foreach (var entry in _entries.Values.Where(isGone).ToList())
-        {
-            entry.IsDropped = true;
-            _entries.Remove(entry.Key);
-            concerned.UnionWith(entry.Batches.Select(static batch => batch.Stored.Stream));
-        }
+        var concerned = _entries.Drop(isGone).SelectMany(static entry => entry.Batches).Select(static batch => batch.Stored.Stream).Distinct();
 
         // A queue that becomes empty has a delivery, which ends it.
-        foreach (var stream in concerned.Select(_streams.GetValueOrDefault).OfType<StreamState>())
+        foreach (var stream in concerned.Select(FindStream).OfType<StreamState>())
         {
             stream.Unaddressed.RemoveAll(static batch => batch.Entry.IsDropped);
             foreach (var queue in stream.Queues.Values)
             {
-                queue.Batches = new(queue.Batches.Where(static batch => !batch.Entry.IsDropped));
+                queue.RemoveDropped();
             }
         }
+    }
+
+    /// <inheritdoc cref="PendingEntries.BeginCopies"/>
+    public List<EntryCopy> BeginCopies(int partition, Instant outdatedBy) => _entries.BeginCopies(partition, outdatedBy, _streams);
+
+    /// <inheritdoc cref="PendingEntries.OnCopied"/>
+    public void OnCopied(Instant now, PendingEntry entry, bool isStored) => _entries.OnCopied(now, entry, isStored);
+
+    /// <summary>Removes the first event of a queue, and begins with the next at once.</summary>
+    public void Skip(Instant now, SubscriberQueue queue)
+    {
+        _output.Count(EventOutcome.Discarded, queue.Stream.Id, events: 1);
+        if (queue.First.Events > 1)
+        {
+            queue.SkipOne();
+            PendingEntries.MarkOutdated(now, queue.First.Batch.Entry);
+        }
+        else
+        {
+            _entries.OnSettled(now, queue.RemoveFirst().Batch);
+        }
+
+        BeginDelivery(now, queue);
+        StartAdmitted(now);
+    }
+
+    /// <summary>Removes all events of a queue. Without one, removes those of the stream whose subscribers are not known yet.</summary>
+    public void Discard(Instant now, StreamState stream, SubscriberQueue? queue)
+    {
+        if (queue is not null)
+        {
+            End(now, queue, EventOutcome.Discarded);
+            Continue(stream);
+            StartAdmitted(now);
+            return;
+        }
+
+        foreach (var batch in stream.Unaddressed)
+        {
+            _output.Count(EventOutcome.Discarded, stream.Id, batch.Stored.Count);
+            _entries.OnAddressed(now, batch, subscribers: 0);
+        }
+
+        stream.Unaddressed.Clear();
     }
 
     /// <summary>Takes the complete list of a stream's subscribers.</summary>
@@ -83,20 +119,16 @@ internal sealed class DeliveryEngine
         stream.Lookup = null;
         foreach (var queue in stream.Queues.Values.Where(queue => !subscribers.Contains(queue.Subscriber)).ToList())
         {
-            End(queue);
+            End(now, queue, EventOutcome.Unsubscribed);
         }
 
-        foreach (var queue in stream.Unverified.Where(static queue => queue.Delivery is not null))
-        {
-            _slots.Request(queue.Delivery!);
-        }
-
+        stream.Unverified.ForEach(_slots.Request);
         stream.Unverified.Clear();
-        var asked = Array.FindAll(lookup.Batches, static batch => !batch.Entry.IsDropped);
+        var asked = Array.FindAll(lookup.Batches, static batch => batch is { IsAddressed: false, Entry.IsDropped: false });
         stream.Unaddressed.RemoveRange(0, asked.Length);
         foreach (var batch in asked)
         {
-            Address(stream, batch, subscribers);
+            Address(now, stream, batch, subscribers);
         }
 
         Continue(stream);
@@ -108,14 +140,14 @@ internal sealed class DeliveryEngine
     {
         _slots.Release(delivery);
         var queue = delivery.Queue;
-        if (queue.Delivery == delivery)
+        if (delivery.IsCurrent)
         {
-            while (queue.Batches.TryPeek(out var first) && delivery.Batches.Contains(first))
+            while (queue.Batches.Count > 0 && delivery.Batches.Contains(queue.First))
             {
-                Settle(queue.Batches.Dequeue().Entry, -1);
+                _entries.OnSettled(now, queue.RemoveFirst().Batch);
             }
 
-            BeginDelivery(queue);
+            BeginDelivery(now, queue);
         }
 
         StartAdmitted(now);
@@ -140,9 +172,9 @@ internal sealed class DeliveryEngine
             {
                 _slots.Request(call);
             }
-            else if (call is Delivery delivery && delivery.Queue.Delivery == delivery)
+            else if (call is Delivery { IsCurrent: true } delivery)
             {
-                call.Stream.Unverified.Add(delivery.Queue);
+                call.Stream.Unverified.Add(delivery);
                 Continue(call.Stream);
             }
         }
@@ -150,34 +182,34 @@ internal sealed class DeliveryEngine
         StartAdmitted(now);
     }
 
-    private void Address(StreamState stream, PendingBatch batch, IReadOnlySet<Subscriber> subscribers)
+    /// <summary>A copy of an entry names the subscribers that it still waits for.</summary>
+    private void Address(Instant now, StreamState stream, PendingBatch batch, IReadOnlySet<Subscriber> subscribers)
     {
+        var waiting = batch.Stored.Waiting?.ToDictionary(static each => each.Id, static each => each.Skipped, StringComparer.Ordinal);
+        var count = 0;
         foreach (var subscriber in subscribers)
         {
+            var skipped = 0;
+            if (waiting is not null && !waiting.TryGetValue(subscriber.Id, out skipped))
+            {
+                continue;
+            }
+
+            count++;
             var queue = CollectionsMarshal.GetValueRefOrAddDefault(stream.Queues, subscriber, out _) ??= new SubscriberQueue(stream, subscriber);
-            queue.Batches.Enqueue(batch);
+            queue.Add(new OwedBatch(batch, skipped));
             if (queue.Delivery is null)
             {
-                BeginDelivery(queue);
+                BeginDelivery(now, queue);
             }
         }
 
-        if (subscribers.Count == 0)
+        if (count == 0)
         {
-            _output.OnUnsubscribed(batch.Stored);
+            _output.Count(EventOutcome.Unsubscribed, stream.Id, batch.Stored.Count);
         }
 
-        Settle(batch.Entry, subscribers.Count - 1);
-    }
-
-    private void Settle(PendingEntry entry, int change)
-    {
-        entry.Unconfirmed += change;
-        if (entry.Unconfirmed == 0)
-        {
-            _entries.Remove(entry.Key);
-            _output.Remove(entry.Key);
-        }
+        _entries.OnAddressed(now, batch, count);
     }
 
     /// <summary>Asks for a stream's subscribers if anything waits for them, and forgets a stream in which nothing waits.</summary>
@@ -195,7 +227,7 @@ internal sealed class DeliveryEngine
         }
     }
 
-    private void BeginDelivery(SubscriberQueue queue)
+    private void BeginDelivery(Instant now, SubscriberQueue queue)
     {
         if (queue.Batches.Count > 0)
         {
@@ -204,18 +236,18 @@ internal sealed class DeliveryEngine
             return;
         }
 
-        End(queue);
+        End(now, queue, EventOutcome.Delivered);
         Continue(queue.Stream);
     }
 
-    private void End(SubscriberQueue queue)
+    private void End(Instant now, SubscriberQueue queue, EventOutcome ofRest)
     {
         queue.Delivery = null;
         queue.Stream.Queues.Remove(queue.Subscriber);
-        while (queue.Batches.TryDequeue(out var batch))
+        while (queue.Batches.Count > 0)
         {
-            _output.OnUnsubscribed(batch.Stored);
-            Settle(batch.Entry, -1);
+            _output.Count(ofRest, queue.Stream.Id, queue.First.Events);
+            _entries.OnSettled(now, queue.RemoveFirst().Batch);
         }
     }
 
@@ -224,7 +256,7 @@ internal sealed class DeliveryEngine
     {
         while (_admitted.TryDequeue(out var call))
         {
-            var isNeeded = call is Delivery delivery ? Prepare(delivery) : Prepare((Lookup)call);
+            var isNeeded = call is Delivery delivery ? Prepare(now, delivery) : Prepare((Lookup)call);
             if (isNeeded)
             {
                 call.FirstAttemptAt = call.Failures == 0 ? now : call.FirstAttemptAt;
@@ -248,7 +280,7 @@ internal sealed class DeliveryEngine
         return false;
     }
 
-    private bool Prepare(Delivery delivery)
+    private bool Prepare(Instant now, Delivery delivery)
     {
         var queue = delivery.Queue;
         if (delivery.Failures == 0)
@@ -256,17 +288,16 @@ internal sealed class DeliveryEngine
             delivery.Batches = [.. queue.Batches.Take(_limits.BatchesPerCall)];
         }
 
-        var isCurrent = queue.Delivery == delivery;
-        var isWhole = delivery.Batches.Length > 0 && Array.TrueForAll(delivery.Batches, static batch => !batch.Entry.IsDropped);
-        if (isCurrent && isWhole)
+        var isWhole = delivery.Batches.Length > 0 && Array.TrueForAll(delivery.Batches, static owed => !owed.Batch.Entry.IsDropped);
+        if (delivery.IsCurrent && isWhole)
         {
             return true;
         }
 
         _slots.Release(delivery);
-        if (isCurrent)
+        if (delivery.IsCurrent)
         {
-            BeginDelivery(queue);
+            BeginDelivery(now, queue);
         }
 
         return false;

@@ -9,8 +9,8 @@ internal interface IDeliveryOutput
     /// <summary>Removes an entry that all its subscribers have confirmed.</summary>
     void Remove(string key);
 
-    /// <summary>Counts a batch that no subscriber gets, or that one has left behind.</summary>
-    void OnUnsubscribed(StoredBatch batch);
+    /// <summary>Counts events that a subscriber will not get, or that have none.</summary>
+    void Count(EventOutcome outcome, StreamId stream, int events);
 }
 
 /// <summary>The limits of a <see cref="DeliveryEngine"/>.</summary>
@@ -28,6 +28,9 @@ internal sealed record DeliveryLimits
 
     /// <summary>It leaves a second of the promised ten for the lookup that follows.</summary>
     public TimeSpan MaxPause { get; init; } = TimeSpan.FromSeconds(9);
+
+    /// <summary>How long the store may keep deliveries that are no longer owed. The entries of healthy streams leave much sooner.</summary>
+    public static TimeSpan CopyAfter { get; } = TimeSpan.FromSeconds(2);
 
     public TimeSpan PauseAfter(int failures) => TimeSpan.FromTicks((long)Math.Min(MaxPause.Ticks, FirstPause.Ticks * Math.Pow(2, failures - 1)));
 }

@@ -8,6 +8,9 @@ internal readonly record struct Subscriber(Guid Subscription, GrainId Grain, str
 {
     public bool IsImplicit => Subscription == Guid.Empty;
 
+    /// <summary>The name in a stored <see cref="WaitingSubscriber"/>.</summary>
+    public string Id => IsImplicit ? $"{Grain.Type}" : $"{Subscription:N}";
+
     public static Subscriber OfClass(GrainType grainClass) => new(Guid.Empty, new GrainId(grainClass, default));
 
     public override string ToString() => IsImplicit ? $"{Grain.Type}" : $"{Grain}";

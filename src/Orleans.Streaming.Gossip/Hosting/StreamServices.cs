@@ -3,6 +3,7 @@ using Gossip.Coordination;
 using Gossip.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Clustering.Gossip;
@@ -10,6 +11,7 @@ using Orleans.Configuration;
 using Orleans.Providers;
 using Orleans.Serialization;
 using Orleans.Streaming.Gossip;
+using Orleans.Streams;
 
 [assembly: RegisterProvider("Gossip", "Streaming", "Silo", typeof(StreamProviderBuilder))]
 [assembly: RegisterProvider("Gossip", "Streaming", "Client", typeof(StreamProviderBuilder))]
@@ -46,7 +48,8 @@ internal static class StreamServices
             .ValidateOnStart();
         if (!services.Any(static service => service.ServiceType == typeof(StreamProviderName)))
         {
-            services.AddSingleton(static _ => new OrleansInternals()).AddSingleton<StreamMetrics>();
+            services.AddSingleton(static _ => new OrleansInternals()).AddSingleton<StreamMetrics>().AddSingleton<StreamTracing>();
+            services.TryAddSingleton<IGossipStreamBacklog, GossipStreamBacklog>();
             services.AddSingleton<IEventConsumer, EventConsumer>(); // Orleans looks among the services for an extension that a grain or client lacks
             services.AddHealthChecks().AddCheck<StreamHealthCheck>(StreamHealthCheck.Name, tags: ["ready"]);
         }

@@ -67,6 +67,19 @@ internal sealed class ClassRecorder
         _done = seen;
     }
 
+    /// <summary>Deletes the records of a class that no running silo has. Returns whether there were any.</summary>
+    public async Task<bool> ForgetAsync(string grainClass, CancellationToken cancellationToken)
+    {
+        if (ImplicitClasses.ListIn(_manifests.Current.AllGrainManifests).Any(record => record.Class == grainClass))
+        {
+            return false;
+        }
+
+        var keys = _classes.Stored.Where(each => each.Value.Record.Class == grainClass).Select(static each => each.Key);
+        var deleted = await Task.WhenAll(keys.Select(key => _node.Store.DeleteAsync(key, ifVersion: null, cancellationToken))).ConfigureAwait(false);
+        return deleted.Contains(true);
+    }
+
     private static string? NameOf(GrainClassMap types, ClassRecord record) =>
         types.TryGetGrainClass(GrainType.Create(record.Class), out var type) ? $"{type.FullName}, {type.Assembly.GetName().Name}" : null;
 
@@ -79,7 +92,7 @@ internal sealed class ClassRecorder
             .ToDictionary(static each => each.Key, static each => each.Value.Version, StringComparer.Ordinal);
     }
 
-    private Task WriteAsync(IEnumerable<ClassRecord> records, CancellationToken cancellationToken) => Task.WhenAll(
+    private Task<StoreEntry?[]> WriteAsync(IEnumerable<ClassRecord> records, CancellationToken cancellationToken) => Task.WhenAll(
         records.Select(record => _node.Store.SetAsync(record.KeyIn(_provider), MessagePayload.FromText(record.ToJson()), options: null, cancellationToken)));
 
     private IEnumerable<ClassRecord> ListOfOldSilos(ClusterManifest manifest)

@@ -80,7 +80,7 @@ internal sealed class SubscriberDirectory
 
         var bindings = _bindings.GetBindings(subscriber.Grain.Type);
         var binding = Classes!.FindBinding(bindings, stream.StreamId.GetNamespace()!) ?? throw new InvalidOperationException(
-            "No running silo has this class. Start one. If the class is gone for good, start its program again without it, with the same tags.");
+            $"No running silo has this class. Start one. If the class is gone for good, run `gossip streams discard --subscriber {subscriber}`.");
         var mapper = binding.GetValueOrDefault(WellKnownGrainTypeProperties.StreamIdMapperKey);
         var key = _services.GetRequiredKeyedService<IStreamIdMapper>(string.IsNullOrWhiteSpace(mapper) ? DefaultStreamIdMapper.Name : mapper)
             .GetGrainKeyId(bindings, stream);

@@ -133,6 +133,29 @@ public sealed class StoreQueuesTests
     }
 
     [Fact]
+    public async Task Import_puts_a_copy_in_the_place_of_its_original()
+    {
+        using var backup = new MemoryStream();
+        await using (var old = await MemoryNodes.StartAsync("a"))
+        {
+            var first = await AppendAsync(old, "a", "first");
+            await AppendAsync(old, "a", "second");
+            var copy = new QueuedCopy(first, QueuedAt: 1, "rest of the first"u8.ToArray());
+            await old.RunAsync(old["a"].Store.Queues.AppendAsync(new([new(Queue, copy.Encode())], MiB), Token), Token);
+            await old.RunAsync(old["a"].Store.ExportAsync(backup, cancellationToken: Token), Token);
+        }
+
+        await using var cluster = await MemoryNodes.StartAsync("x");
+        var read = Follow(cluster["x"]);
+        backup.Position = 0;
+
+        await cluster.RunAsync(cluster["x"].Store.ImportAsync(backup, Token), Token);
+
+        await cluster.UntilAsync(() => read.Contains("second"), cancellationToken: Token);
+        Assert.Equal(["rest of the first", "second"], read);
+    }
+
+    [Fact]
     public async Task First_append_waits_for_the_update_of_all_that_may_vote()
     {
         await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
@@ -175,7 +198,7 @@ public sealed class StoreQueuesTests
         Assert.Equal(1000, read.Find($"{Queue}0000000000000101")!.QueuedAt);
     }
 
-    private static Task AppendAsync(GossipTestCluster cluster, string node, string value) =>
+    private static Task<long> AppendAsync(GossipTestCluster cluster, string node, string value) =>
         cluster.RunAsync(cluster[node].Store.Queues.AppendAsync(new([new(Queue, Encoding.UTF8.GetBytes(value))], 16 * MiB), Token), Token);
 
     private static List<string> Follow(GossipNode node)

@@ -26,7 +26,7 @@ public sealed class StoreOptionsTests
         Assert.IsType<GossipLeaseProvider>(host.Services.GetRequiredService<ILeaseProvider>());
     }
 
-    /// <summary>These are the variables that AddOrleans sets with WithClustering, WithReminders and WithGrainStorage.</summary>
+    /// <summary>These are the variables that AddOrleans sets with WithClustering, WithReminders, WithGrainStorage and WithStreaming.</summary>
     [Fact]
     public void Variables_of_Aspire_choose_all_of_them()
     {
@@ -45,12 +45,23 @@ public sealed class StoreOptionsTests
             ("Orleans:Reminders:ServiceKey", "seeds"),
             ("Orleans:GrainStorage:PubSubStore:ProviderType", "Gossip"),
             ("Orleans:GrainStorage:PubSubStore:ServiceKey", "seeds"),
+            ("Orleans:Streaming:events:ProviderType", "Gossip"),
+            ("Orleans:Streaming:events:ServiceKey", "seeds"),
             ("ConnectionStrings:seeds", "127.0.0.1:1"));
 
         Assert.Equal(["127.0.0.1:1"], host.Services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value.Seeds);
         Assert.IsType<GossipReminderTable>(host.Services.GetRequiredService<IReminderTable>());
         Assert.IsType<GossipGrainStorage>(host.Services.GetRequiredKeyedService<IGrainStorage>("PubSubStore"));
+        Assert.Equal("events", host.Services.GetRequiredKeyedService<Orleans.Streams.IStreamProvider>("events").Name);
         Assert.Empty(log.Lines);
+    }
+
+    [Fact]
+    public void Default_storage_is_the_one_for_state_that_names_none()
+    {
+        using var host = Host(static silo => silo.AddGossipGrainStorageAsDefault(), (Provider, "Gossip"));
+
+        Assert.IsType<GossipGrainStorage>(host.Services.GetRequiredService<IGrainStorage>());
     }
 
     [Fact]

@@ -89,6 +89,23 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
         Assert.Empty(_engine.Entries);
     }
 
+    [Fact]
+    public void Entry_that_stays_is_copied_with_what_still_waits_and_removed_when_the_copy_is_read()
+    {
+        _subscribers = static stream => stream.GetKeyAsString() == "shared" ? [Healthy, Sick] : [Healthy];
+        Publish("healthy", "shared");
+        TakeDeliveries().FindAll(static delivery => delivery.Queue.Subscriber == Healthy).ForEach(delivery => _engine.OnDelivered(_now, delivery));
+
+        Assert.Empty(_engine.BeginCopies(partition: 0, outdatedBy: _now - TimeSpan.FromTicks(1)));
+        var copy = Assert.Single(_engine.BeginCopies(partition: 0, outdatedBy: _now));
+
+        Assert.Equal([new WaitingSubscriber("sick", Skipped: 0)], Assert.Single(copy.Batches).Waiting!);
+        Assert.Equal(["1"], _removed);
+        _engine.Add(_now, [new PendingEntry(partition: 0, new("copy", Version: 4), copy.Entry.Place, copy.Batches)]);
+        Assert.Equal(["1", "2"], _removed);
+        Assert.Empty(TakeDeliveries());
+    }
+
     void IDeliveryOutput.Start(Call call)
     {
         if (call is Lookup lookup)
@@ -103,11 +120,12 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
 
     void IDeliveryOutput.Remove(string key) => _removed.Add(key);
 
-    void IDeliveryOutput.OnUnsubscribed(StoredBatch batch) => _unsubscribed += batch.Count;
+    void IDeliveryOutput.Count(EventOutcome outcome, StreamId stream, int events) => _unsubscribed += outcome == EventOutcome.Unsubscribed ? events : 0;
 
     private void Publish(params string[] streams)
     {
-        _engine.Add(_now, streams.Select(key => new PendingEntry(0, $"{++_version}", _version, [new(StreamId.Create("n", key), Count: 1, [], Context: null)])));
+        _engine.Add(_now, streams.Select(key => new PendingEntry(
+            partition: 0, new($"{++_version}", _version), place: _version, [new(StreamId.Create("n", key), Count: 1, [], Context: null)])));
         AnswerLookups();
     }
 

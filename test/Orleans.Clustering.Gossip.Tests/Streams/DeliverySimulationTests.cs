@@ -18,6 +18,8 @@ public sealed class DeliverySimulationTests
     [InlineData(DeliveryBug.KeepsList, "loss|order")]
     [InlineData(DeliveryBug.ForgetsClass, "loss|order")]
     [InlineData(DeliveryBug.ReadsBackwards, "order")]
+    [InlineData(DeliveryBug.RemovesOriginalFirst, "loss|order")]
+    [InlineData(DeliveryBug.NeverCopies, "repetition")]
     public void Checker_finds_an_injected_bug(DeliveryBug bug, string rule)
     {
         var violation = Assert.Throws<DeliveryViolationException>(() => Play(firstSeed: 1, seeds: 30, bug));

@@ -38,7 +38,7 @@ public sealed class StreamSetupTests
         });
         var large = await Assert.ThrowsAsync<CoordinationLimitException>(() => site.Implicit("k").OnNextBatchAsync(StreamSite.Numbers(500_000)));
 
-        Assert.Matches("share 'events' .* 4096.*consumers.*MaxBacklogSize", full.Message);
+        Assert.Matches("share 'events' .* 3072.*'events/implicit-reader/k' waits for the subscriber implicitreader.*MaxBacklogSize", full.Message);
         Assert.Matches("a batch for the stream 'implicit-reader/k'.* 1048576", large.Message);
         gate.SetResult();
         await site.UntilDrainedAsync();

@@ -38,6 +38,11 @@ internal sealed class StreamSite : IAsyncDisposable, IStreamFailureHandler
 
     public GossipStore Store => Cluster.Service<GossipStore>(Cluster.Test.Silos[0]);
 
+    public GossipNode Node => Cluster.Service<GossipNode>(Cluster.Test.Silos[0]);
+
+    /// <summary>The backlog, as the client sees it.</summary>
+    public IGossipStreamBacklog Backlog => Cluster.Client.ServiceProvider.GetRequiredService<IGossipStreamBacklog>();
+
     public static async Task<StreamSite> StartAsync(
         short silos = 1, Action<GossipStreamOptions>? configure = null, Action<StreamPullingAgentOptions>? agents = null, Action<ISiloBuilder>? more = null)
     {
@@ -69,6 +74,12 @@ internal sealed class StreamSite : IAsyncDisposable, IStreamFailureHandler
 
     public ISiloBuilder AddTo(ISiloBuilder silo) => silo.AcceptLoss()
         .ConfigureServices(services => services.AddSingleton(this).AddKeyedSingleton<IStreamFailureHandler>(Provider, this));
+
+    /// <summary>Makes the consumers throw whose keys begin with a text.</summary>
+    public void Break(string prefix) =>
+        OnEvent = (consumer, _) => consumer.StartsWith(prefix, StringComparison.Ordinal) ? throw new InvalidOperationException("poison") : Task.CompletedTask;
+
+    public void Mend() => OnEvent = static (_, _) => Task.CompletedTask;
 
     /// <summary>Gets a stream whose consumer is the <see cref="ImplicitReader"/> with this key.</summary>
     public IAsyncStream<int> Implicit(string key) => Stream(ImplicitReader.Namespace, key);

@@ -1,15 +1,13 @@
-using System.Collections.Immutable;
+using System.Globalization;
 using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
-/// <summary>
-/// Imports the entries of queues. They are appended anew, one block after the other, because a running reader never looks behind its position.
-/// </summary>
+/// <summary>Imports the entries of queues. They are appended anew, in the order of their places, because a running reader never looks behind its position.</summary>
 internal sealed class QueueImport(StoreQueues queues)
 {
-    /// <summary>The entries that the store still has.</summary>
-    private readonly HashSet<string> _present = new(StringComparer.Ordinal);
+    /// <summary>The entries that the store lacks. A <see cref="QueuedCopy"/> comes after its original in a backup, and replaces it.</summary>
+    private readonly Dictionary<(string Queue, long Place), byte[]> _missing = [];
 
     /// <summary>The size of the entries that will be appended.</summary>
     public long Bytes { get; private set; }
@@ -25,25 +23,24 @@ internal sealed class QueueImport(StoreQueues queues)
     public Task PrepareAsync(CancellationToken cancellationToken) =>
         Bytes > 0 ? queues.AppendAsync(new([], CoordinationLimits.MaxBacklogBytes), cancellationToken) : Task.CompletedTask;
 
-    public void Plan(BackupEntry entry, bool isPresent)
+    /// <summary>Keeps an entry that the store lacks. The plan refuses a backlog beyond the limit, so that bounds the memory.</summary>
+    public void Plan(BackupEntry entry)
     {
-        if (isPresent)
+        Bytes += entry.Size;
+        if (Bytes <= CoordinationLimits.MaxBacklogBytes)
         {
-            _present.Add(entry.Key);
-        }
-        else
-        {
-            Bytes += entry.Size;
+            var version = long.Parse(entry.Key.AsSpan(^QueueRules.Digits..), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+            var copy = QueuedCopy.Of(entry.ToStored() with { Version = version });
+            _missing[(QueueRules.QueueOf(entry.Key)!, copy.Place)] = copy.Value.ToArray();
         }
     }
 
-    public async ValueTask AppendAsync(ImmutableArray<BackupEntry> block, CancellationToken cancellationToken)
+    public async Task AppendAsync(CancellationToken cancellationToken)
     {
-        var missing = block.Where(entry => Concerns(entry) && !_present.Contains(entry.Key));
-        ImmutableArray<QueuedValue> values = [.. missing.Select(static entry => new QueuedValue(QueueRules.QueueOf(entry.Key)!, entry.Value))];
-        if (!values.IsEmpty)
+        var values = _missing.OrderBy(static each => each.Key.Place).Select(static each => new QueuedValue(each.Key.Queue, each.Value));
+        foreach (var part in StoreQueues.Split(values))
         {
-            await queues.AppendAsync(new(values, CoordinationLimits.MaxBacklogBytes), cancellationToken).ConfigureAwait(false);
+            await queues.AppendAsync(new(part, CoordinationLimits.MaxBacklogBytes), cancellationToken).ConfigureAwait(false);
         }
     }
 }

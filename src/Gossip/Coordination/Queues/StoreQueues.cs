@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Primitives;
 using Gossip.Runtime;
@@ -10,17 +11,45 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
     /// <summary>Each read asks a majority. So when appends come faster than reads, the next read waits for more of them.</summary>
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>Appends all values or none.</summary>
+    /// <summary>Divides values into appends that each fit an operation.</summary>
+    public static IEnumerable<ImmutableArray<QueuedValue>> Split(IEnumerable<QueuedValue> values)
+    {
+        var part = ImmutableArray.CreateBuilder<QueuedValue>();
+        var bytes = 0;
+        foreach (var value in values)
+        {
+            if (part.Count == CoordinationLimits.MaxEdits || (part.Count > 0 && bytes + value.Value.Length > CoordinationLimits.MaxValueBytes))
+            {
+                yield return part.DrainToImmutable();
+                bytes = 0;
+            }
+
+            part.Add(value);
+            bytes += value.Value.Length;
+        }
+
+        if (part.Count > 0)
+        {
+            yield return part.DrainToImmutable();
+        }
+    }
+
+    /// <summary>Appends all values or none. Returns the version of the last.</summary>
     /// <exception cref="CoordinationLimitException">The queues are full.</exception>
     /// <exception cref="CoordinationUnavailableException">No majority answers, or the voters are too old.</exception>
-    public async Task AppendAsync(AppendToQueues append, CancellationToken cancellationToken)
+    public async Task<long> AppendAsync(AppendToQueues append, CancellationToken cancellationToken)
+    {
+        var result = await TryAppendAsync(append, cancellationToken).ConfigureAwait(false);
+        return result.Outcome == CoordinationOutcome.Done ? result.Version : throw StoreGrowth.CreateError(result.Share!);
+    }
+
+    /// <summary>Appends all values, or none if the queues are full. The result then has their <see cref="CoordinationResult.Share"/>.</summary>
+    /// <exception cref="CoordinationUnavailableException">No majority answers, or the voters are too old.</exception>
+    public async Task<CoordinationResult> TryAppendAsync(AppendToQueues append, CancellationToken cancellationToken)
     {
         var coordination = await source(cancellationToken).ConfigureAwait(false);
         var result = await coordination.AppendAsync(append, cancellationToken).ConfigureAwait(false);
-        if (result.Outcome != CoordinationOutcome.Done)
-        {
-            throw result.Share is { } full ? StoreGrowth.CreateError(full) : QueueGate.CreateError("A voter");
-        }
+        return result.Outcome == CoordinationOutcome.Done || result.Share is not null ? result : throw QueueGate.CreateError("A voter");
     }
 
     /// <summary>Reads the entries of a queue in order, and then those that are appended. It waits through outages, and ends when the node stops.</summary>

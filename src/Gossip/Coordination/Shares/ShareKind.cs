@@ -51,7 +51,7 @@ internal static class ShareKinds
         ShareKind.GrainState => "Clear the state of grains, end stream subscriptions, or keep the state in a database.",
         ShareKind.Cache => "A full cache evicts its oldest entries. Shorten their expiration, or use a larger cache, such as Redis.",
         ShareKind.Locks => "Hold fewer locks, or let fewer requests wait at the same time.",
-        ShareKind.Events => "The consumers of streams are behind or failing. Publish less, mend them, or raise GossipStreamOptions.MaxBacklogSize.",
+        ShareKind.Events => "The consumers of streams are behind or failing. Find them with `gossip streams`, or raise GossipStreamOptions.MaxBacklogSize.",
         _ => "Delete entries, or let them expire with SetOptions.TimeToLive.",
     };
 

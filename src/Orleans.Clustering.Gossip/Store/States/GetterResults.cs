@@ -46,7 +46,7 @@ internal static class GetterResults
 
     /// <summary>Newtonsoft.Json cannot add to a queue or a stack.</summary>
     private static bool CanBeFilled(object value) =>
-        value is not IEnumerable or IList or IDictionary
+        value is (not IEnumerable) or IList or IDictionary
         || Array.Exists(value.GetType().GetInterfaces(), static each => each.Name == typeof(ICollection<>).Name);
 
     private static IEnumerable<object?> PartsOf(object value) => value switch

@@ -6,6 +6,7 @@ namespace Orleans.Clustering.Gossip.Tests.Streams;
 internal sealed class DeliveryChecker
 {
     private readonly Dictionary<(StreamId Stream, Subscriber Subscriber), SortedSet<int>> _owed = [];
+    private readonly HashSet<(int Number, Subscriber Subscriber)> _handled = [];
 
     public int Owed => _owed.Values.Sum(static numbers => numbers.Count);
 
@@ -22,6 +23,7 @@ internal sealed class DeliveryChecker
 
     public void OnHandled(StreamId stream, Subscriber subscriber, int number)
     {
+        _handled.Add((number, subscriber));
         if (_owed.TryGetValue((stream, subscriber), out var numbers) && numbers.Contains(number))
         {
             Demand(numbers.Min == number, $"order: {subscriber} gets {number} of {stream} before {numbers.Min}");
@@ -30,16 +32,18 @@ internal sealed class DeliveryChecker
         }
     }
 
+    public bool HasHandled(Subscriber subscriber, int number) => _handled.Contains((number, subscriber));
+
     public void OnLeft(StreamId stream, Subscriber subscriber) => _owed.Remove((stream, subscriber));
 
-    /// <summary>An operator has removed an event, for one subscriber or for all.</summary>
-    public void OnDiscarded(StreamId stream, int number, Subscriber? subscriber = null)
+    /// <summary>An operator has removed events, for one subscriber or for all.</summary>
+    public void OnDiscarded(StreamId stream, IEnumerable<int> removed, Subscriber? subscriber = null)
     {
         foreach (var (key, numbers) in _owed.Where(each => each.Key.Stream == stream))
         {
             if (subscriber is null || subscriber == key.Subscriber)
             {
-                numbers.Remove(number);
+                numbers.ExceptWith(removed);
             }
         }
     }

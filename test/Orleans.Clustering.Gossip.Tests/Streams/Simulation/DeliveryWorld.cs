@@ -16,8 +16,14 @@ public enum DeliveryBug
     /// <summary>It lists only the classes that a silo has now.</summary>
     ForgetsClass,
 
-    /// <summary>It gives the engine the newest entry of a read first.</summary>
+    /// <summary>It gives the engine the entries of a read one by one, and the newest first.</summary>
     ReadsBackwards,
+
+    /// <summary>It removes an entry before its copy is stored.</summary>
+    RemovesOriginalFirst,
+
+    /// <summary>It keeps each entry whole until all have confirmed it.</summary>
+    NeverCopies,
 }
 
 /// <summary>How a simulated subscriber answers.</summary>
@@ -70,7 +76,7 @@ internal sealed class DeliveryWorld
 
     public DeliveryChecker Checker { get; } = new();
 
-    public SortedDictionary<long, (int Partition, StoredBatch[] Batches)> Store { get; } = [];
+    public SortedDictionary<long, (int Partition, long Place, StoredBatch[] Batches)> Store { get; } = [];
 
     public long Version { get; private set; }
 
@@ -81,7 +87,16 @@ internal sealed class DeliveryWorld
     /// <summary>Whether lookups and writes may fail.</summary>
     public bool IsTroubled { get; private set; } = true;
 
-    public static int NumberOf(StoredBatch batch) => BitConverter.ToInt32(batch.Events);
+    /// <summary>The numbers of a batch's events, without some of the first.</summary>
+    public static IEnumerable<int> NumbersOf(StoredBatch batch, int skipped = 0) => Enumerable.Range(BitConverter.ToInt32(batch.Events), batch.Count).Skip(skipped);
+
+    /// <summary>Returns the version of the new entry.</summary>
+    public long Append(int partition, long? place, StoredBatch[] batches)
+    {
+        Version++;
+        Store[Version] = (partition, place ?? Version, batches);
+        return Version;
+    }
 
     public void Run()
     {
@@ -93,8 +108,9 @@ internal sealed class DeliveryWorld
         }
 
         IsTroubled = false;
-        Behaviors.Clear();
         ShareOut();
+        CheckIsolation();
+        Behaviors.Clear();
         Time.Pass(600);
         CheckStored();
         DeliveryChecker.Demand(Store.Count == 0 && Checker.Owed == 0, $"backlog: {Store.Count} entries stay, and {Checker.Owed} deliveries are owed");
@@ -102,10 +118,36 @@ internal sealed class DeliveryWorld
         DeliveryChecker.Demand(kept == 0, $"memory: the engines keep {kept} entries and streams");
     }
 
+    private static bool WaitsFor(StoredBatch batch, int number, Subscriber subscriber) =>
+        batch.Waiting?.Any(waiting => waiting.Id == subscriber.Id && NumbersOf(batch, waiting.Skipped).Contains(number)) ?? true;
+
+    private ILookup<int, StoredBatch> ListStored() => Store.Values.SelectMany(static entry => entry.Batches)
+        .SelectMany(static batch => NumbersOf(batch), static (batch, number) => (batch, number)).ToLookup(static each => each.number, static each => each.batch);
+
     private void CheckStored()
     {
-        var stored = Store.Values.SelectMany(static entry => entry.Batches).ToLookup(NumberOf);
-        Checker.CheckStored((number, _) => stored.Contains(number));
+        var stored = ListStored();
+        Checker.CheckStored((number, subscriber) => stored[number].Any(batch => WaitsFor(batch, number, subscriber)));
+    }
+
+    /// <summary>While some subscribers are still stuck, a crash must repeat nothing for the healthy ones.</summary>
+    private void CheckIsolation()
+    {
+        foreach (var grain in Behaviors.Keys.Where(grain => Behaviors[grain] != Behavior.Healthy).ToList())
+        {
+            Behaviors[grain] = Behavior.Throws;
+        }
+
+        Time.Pass(400);
+        CheckStored();
+        foreach (var (number, batch) in ListStored().SelectMany(static copies => copies, static (copies, batch) => (copies.Key, batch)))
+        {
+            foreach (var healthy in Subscribers[batch.Stream].Where(each => Behaviors.GetValueOrDefault(each.Grain) == Behavior.Healthy))
+            {
+                var isRepeated = Checker.HasHandled(healthy, number) && WaitsFor(batch, number, healthy);
+                DeliveryChecker.Demand(!isRepeated, $"repetition: a crash would give {number} to {healthy} again");
+            }
+        }
     }
 
     private void Publish()
@@ -113,10 +155,20 @@ internal sealed class DeliveryWorld
         var streams = Time.Random.GetItems(_streams, Time.Random.Next(1, 6));
         foreach (var partition in streams.GroupBy(stream => Array.IndexOf(_streams, stream) % PartitionCount))
         {
-            var batches = partition.Select(stream => new StoredBatch(stream, Count: 1, BitConverter.GetBytes(_events++), Context: null)).ToArray();
-            Store[++Version] = (partition.Key, batches);
-            Array.ForEach(batches, batch => Checker.OnAcknowledged(batch.Stream, NumberOf(batch), Subscribers[batch.Stream]));
+            Append(partition.Key, place: null, [.. partition.Select(CreateBatch)]);
         }
+    }
+
+    private StoredBatch CreateBatch(StreamId stream)
+    {
+        var batch = new StoredBatch(stream, Count: Time.Pick([1, 1, 3]), BitConverter.GetBytes(_events), Context: null);
+        _events += batch.Count;
+        foreach (var number in NumbersOf(batch))
+        {
+            Checker.OnAcknowledged(stream, number, Subscribers[stream]);
+        }
+
+        return batch;
     }
 
     /// <summary>Few grains share the subscriptions, so that their slots run out.</summary>
@@ -145,7 +197,11 @@ internal sealed class DeliveryWorld
     {
         var reader = Time.Random.Next(_readers.Length);
         var partition = Time.Random.Next(PartitionCount);
-        Time.Pick<Action>([Crash, () => _readers[reader].Take(partition), () => _readers[reader].Leave(partition), ShareOut, Delete])();
+        Time.Pick<Action>([Crash, () => _readers[reader].Take(partition), () => _readers[reader].Leave(partition), ShareOut, Delete, Skip, Discard])();
+
+        void Skip() => _readers[reader].Skip();
+
+        void Discard() => _readers[reader].Discard();
 
         void Crash()
         {
@@ -158,7 +214,7 @@ internal sealed class DeliveryWorld
     {
         if (Store.Count > 0 && Store.Remove(Time.Pick([.. Store.Keys]), out var entry))
         {
-            Array.ForEach(entry.Batches, batch => Checker.OnDiscarded(batch.Stream, NumberOf(batch)));
+            Array.ForEach(entry.Batches, batch => Checker.OnDiscarded(batch.Stream, NumbersOf(batch)));
         }
     }
 

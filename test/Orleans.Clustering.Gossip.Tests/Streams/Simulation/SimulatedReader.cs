@@ -35,6 +35,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
         {
             Follow(_partitions[partition]);
             LookForDeleted(_partitions[partition]);
+            Copy(_partitions[partition]);
         }
 
         _partitions[partition].IsLeaving = false;
@@ -61,6 +62,30 @@ internal sealed class SimulatedReader : IDeliveryOutput
         }
     }
 
+    /// <summary>An operator removes the first event of some queue.</summary>
+    public void Skip()
+    {
+        if (Engine.Streams.SelectMany(static stream => stream.Queues.Values).Where(static queue => queue.Events > 0).ToList() is [_, ..] queues)
+        {
+            var queue = Time.Pick(queues);
+            _world.Checker.OnDiscarded(queue.Stream.Id, NumbersOf(queue.First).Take(1), queue.Subscriber);
+            Engine.Skip(Time.Now, queue);
+        }
+    }
+
+    /// <summary>An operator removes all events of some queue, or those of a stream that wait for the list of its subscribers.</summary>
+    public void Discard()
+    {
+        if (Engine.Streams.ToList() is [_, ..] streams)
+        {
+            var stream = Time.Pick(streams);
+            var queue = Time.Pick<SubscriberQueue?>([null, .. stream.Queues.Values]);
+            var owed = queue?.Batches ?? stream.Unaddressed.Select(static batch => new OwedBatch(batch));
+            _world.Checker.OnDiscarded(stream.Id, owed.SelectMany(NumbersOf), queue?.Subscriber);
+            Engine.Discard(Time.Now, stream, queue);
+        }
+    }
+
     void IDeliveryOutput.Start(Call call)
     {
         DeliveryChecker.Demand(++_calls <= _world.Limits.Calls, $"bound: {_calls} calls are under way");
@@ -69,9 +94,11 @@ internal sealed class SimulatedReader : IDeliveryOutput
 
     void IDeliveryOutput.Remove(string key) => Later(0.3, () => _world.Store.Remove(long.Parse(key, CultureInfo.InvariantCulture)));
 
-    void IDeliveryOutput.OnUnsubscribed(StoredBatch batch)
+    void IDeliveryOutput.Count(EventOutcome outcome, StreamId stream, int events)
     {
     }
+
+    private static IEnumerable<int> NumbersOf(OwedBatch owed) => DeliveryWorld.NumbersOf(owed.Batch.Stored, owed.Skipped);
 
     /// <summary>Runs a step of this silo within some seconds, unless it has crashed by then.</summary>
     private void Later(double seconds, Action step) => Time.Within(seconds, () => Run(step));
@@ -107,11 +134,12 @@ internal sealed class SimulatedReader : IDeliveryOutput
     {
         var version = _world.Version;
         var entries = _world.Store.Where(each => each.Key > reading.Version && each.Value.Partition == reading.Partition)
-            .Select(static each => new PendingEntry(each.Value.Partition, $"{each.Key}", each.Key, each.Value.Batches)).ToList();
+            .Select(static each => new PendingEntry(each.Value.Partition, new($"{each.Key}", each.Key), each.Value.Place, each.Value.Batches)).ToList();
         While(reading, Latency, () =>
         {
             reading.Version = version;
-            Engine.Add(Time.Now, _world.Bug == DeliveryBug.ReadsBackwards ? entries.AsEnumerable().Reverse() : entries);
+            IEnumerable<PendingEntry[]> reads = _world.Bug == DeliveryBug.ReadsBackwards ? entries.Chunk(1).Reverse() : [[.. entries]];
+            reads.ToList().ForEach(read => Engine.Add(Time.Now, read));
             Follow(reading);
         });
     });
@@ -120,12 +148,51 @@ internal sealed class SimulatedReader : IDeliveryOutput
     {
         var version = _world.Version;
         var present = _world.Store.Keys.ToHashSet();
-        While(reading, Latency, () =>
+        WhenRead(reading, present.DefaultIfEmpty().Max(), () =>
         {
-            Engine.Drop(entry => entry.Partition == reading.Partition && entry.Version <= version && !present.Contains(entry.Version));
+            Engine.Drop(entry => entry.Partition == reading.Partition && entry.Stored.Version <= version && !present.Contains(entry.Stored.Version));
             LookForDeleted(reading);
         });
     });
+
+    /// <summary>A write that fails may still arrive, also after the crash of this silo.</summary>
+    private void Copy(Reading reading) => While(reading, 2, () =>
+    {
+        var copies = _world.Bug == DeliveryBug.NeverCopies ? [] : Engine.BeginCopies(reading.Partition, Time.Now - DeliveryLimits.CopyAfter);
+        if (_world.Bug == DeliveryBug.RemovesOriginalFirst)
+        {
+            copies.ForEach(copy => _world.Store.Remove(copy.Entry.Stored.Version));
+        }
+
+        var fails = _world.IsTroubled && Time.Chance(0.2);
+        if (fails)
+        {
+            Later(Latency, () => End(isStored: false));
+        }
+
+        Time.Within(fails ? 5 : Latency, () =>
+        {
+            if (fails && Time.Chance(0.5))
+            {
+                return;
+            }
+
+            copies.ForEach(copy => _world.Append(reading.Partition, copy.Entry.Place, copy.Batches));
+            if (!fails)
+            {
+                WhenRead(reading, _world.Version, () => End(isStored: true));
+            }
+        });
+
+        void End(bool isStored)
+        {
+            copies.ForEach(copy => Engine.OnCopied(Time.Now, copy.Entry, isStored));
+            Copy(reading);
+        }
+    });
+
+    private void WhenRead(Reading reading, long version, Action step) =>
+        While(reading, 0.3, () => (reading.Version >= version ? step : () => WhenRead(reading, version, step))());
 
     private void Find(Lookup lookup)
     {
@@ -148,7 +215,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
     private void Deliver(Delivery delivery)
     {
         var (stream, subscriber) = (delivery.Stream.Id, delivery.Queue.Subscriber);
-        var numbers = Array.ConvertAll(delivery.Batches, static batch => DeliveryWorld.NumberOf(batch.Stored));
+        int[] numbers = [.. delivery.Batches.SelectMany(NumbersOf)];
         var behavior = _world.Behaviors.GetValueOrDefault(subscriber.Grain);
         if (behavior is Behavior.Throws or Behavior.Missing or Behavior.Hangs || !_world.Subscribers[stream].Contains(subscriber))
         {
