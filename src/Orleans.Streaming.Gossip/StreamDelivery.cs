@@ -71,7 +71,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
 
         if (request.Verb is BacklogVerb.Skip or BacklogVerb.Discard && reply.Namespaces.Length > 0)
         {
-            await Task.WhenAll(_readers.Select(static each => each.Key.CopyAsync(TimeSpan.Zero, each.Value))).WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Task.WhenAll(_readers.Select(static each => each.Key.CopyAsync(CopyRule.AtOnce, each.Value))).WaitAsync(cancellationToken).ConfigureAwait(false);
             await Removed.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -95,7 +95,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         [
             _jobs.RepeatAsync($"read partition {partition}", reader.FollowAsync, CheckPause, stop),
             _jobs.RepeatAsync($"look for deleted entries in partition {partition}", reader.DropDeletedAsync, CheckPause, stop),
-            _jobs.RepeatAsync($"store what waits in partition {partition}", token => reader.CopyAsync(DeliveryLimits.CopyAfter, token), CheckPause, stop),
+            _jobs.RepeatAsync($"store what waits in partition {partition}", token => reader.CopyAsync(CopyRule.Usual, token), CheckPause, stop),
         ];
         if (partition == 0 && _directory.OwnStorage is { } storage)
         {

@@ -68,7 +68,7 @@ internal sealed class DeliveryEngine
     }
 
     /// <inheritdoc cref="PendingEntries.BeginCopies"/>
-    public List<EntryCopy> BeginCopies(int partition, Instant outdatedBy) => _entries.BeginCopies(partition, outdatedBy, _streams);
+    public List<EntryCopy> BeginCopies(Instant now, int partition, CopyRule rule) => _entries.BeginCopies(partition, now, rule, _streams);
 
     /// <inheritdoc cref="PendingEntries.OnCopied"/>
     public void OnCopied(Instant now, PendingEntry entry, bool isStored) => _entries.OnCopied(now, entry, isStored);

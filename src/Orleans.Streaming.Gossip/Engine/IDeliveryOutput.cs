@@ -29,8 +29,5 @@ internal sealed record DeliveryLimits
     /// <summary>It leaves a second of the promised ten for the lookup that follows.</summary>
     public TimeSpan MaxPause { get; init; } = TimeSpan.FromSeconds(9);
 
-    /// <summary>How long the store may keep deliveries that are no longer owed. The entries of healthy streams leave much sooner.</summary>
-    public static TimeSpan CopyAfter { get; } = TimeSpan.FromSeconds(2);
-
     public TimeSpan PauseAfter(int failures) => TimeSpan.FromTicks((long)Math.Min(MaxPause.Ticks, FirstPause.Ticks * Math.Pow(2, failures - 1)));
 }

@@ -30,6 +30,12 @@ internal sealed class PendingEntries(Action<string> remove)
             {
                 remove(known.Stored.Key);
                 known.Stored = latest.Stored;
+                if (!known.ExpectsCopy || copies.Skip(1).Any())
+                {
+                    MarkOutdated(now, known); // another reader's copy may have what was confirmed here
+                }
+
+                known.ExpectsCopy = false;
                 continue;
             }
 
@@ -85,14 +91,15 @@ internal sealed class PendingEntries(Action<string> remove)
 
     public static void MarkOutdated(Instant now, PendingEntry entry) => entry.OutdatedSince = Instant.Min(entry.OutdatedSince, now);
 
-    /// <summary>Describes what is left of the entries that have been outdated since some time. The caller stores that, and calls <see cref="OnCopied"/>.</summary>
-    public List<EntryCopy> BeginCopies(int partition, Instant outdatedBy, IReadOnlyDictionary<StreamId, StreamState> streams)
+    /// <summary>Describes what is left of the entries that are due. The caller stores that, and calls <see cref="OnCopied"/>.</summary>
+    public List<EntryCopy> BeginCopies(int partition, Instant now, CopyRule rule, IReadOnlyDictionary<StreamId, StreamState> streams)
     {
-        var due = _entries.Values.Where(entry => entry.Partition == partition && entry.OutdatedSince <= outdatedBy && !entry.IsBeingCopied).ToList();
+        var due = ChooseDue(partition, now, rule);
         Dictionary<PendingBatch, List<WaitingSubscriber>> waiting = [];
         foreach (var entry in due)
         {
             entry.IsBeingCopied = true;
+            entry.ExpectsCopy = true;
             entry.OutdatedSince = Instant.Never;
             entry.Batches = Array.FindAll(entry.Batches, static batch => batch.Unconfirmed > 0);
             Array.ForEach(entry.Batches, batch => waiting.Add(batch, []));
@@ -117,12 +124,33 @@ internal sealed class PendingEntries(Action<string> remove)
     public void OnCopied(Instant now, PendingEntry entry, bool isStored)
     {
         entry.IsBeingCopied = false;
+        entry.ExpectsCopy = false;
         if (!isStored)
         {
             MarkOutdated(now, entry);
         }
 
         RemoveIfConfirmed(entry);
+    }
+
+    private List<PendingEntry> ChooseDue(int partition, Instant now, CopyRule rule)
+    {
+        var entries = _entries.Values.Where(entry => entry.Partition == partition).ToList();
+        var spare = rule.ExtraNames - entries.Sum(static entry => entry.ExtraNames);
+        List<PendingEntry> due = [];
+        foreach (var entry in entries.Where(entry => entry.OutdatedSince <= now - rule.After && !entry.IsBeingCopied))
+        {
+            var names = entry.Batches.Sum(static batch => CopyRule.CountExtra(batch.Unconfirmed));
+            var growth = names - entry.ExtraNames;
+            if (growth <= Math.Max(spare, 0))
+            {
+                spare -= growth;
+                entry.ExtraNames = names;
+                due.Add(entry);
+            }
+        }
+
+        return due;
     }
 
     private void RemoveIfConfirmed(PendingEntry entry)

@@ -25,6 +25,7 @@ internal sealed class PendingEntry
         }
 
         Unconfirmed = batches.Length;
+        ExtraNames = batches.Sum(static batch => CopyRule.CountExtra(batch.Waiting?.Length ?? 0));
     }
 
     public int Partition { get; }
@@ -50,6 +51,12 @@ internal sealed class PendingEntry
 
     /// <summary>Whether a copy is on its way. The engine keeps the entry until it has read that, and would otherwise take it for a new one.</summary>
     public bool IsBeingCopied { get; set; }
+
+    /// <summary>Whether the next copy that is read is taken for the one on its way.</summary>
+    public bool ExpectsCopy { get; set; }
+
+    /// <summary>Its part of <see cref="CopyRule.ExtraNames"/>.</summary>
+    public long ExtraNames { get; set; }
 
     /// <summary>Whether the entry has left the store, or its partition this silo.</summary>
     public bool IsDropped { get; set; }

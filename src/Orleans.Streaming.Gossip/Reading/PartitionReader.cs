@@ -66,17 +66,17 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
     }
 
     /// <summary>Replaces the entries that have been outdated for some time. It waits for earlier calls, so that it includes the entries of those.</summary>
-    public Task CopyAsync(TimeSpan outdatedFor, CancellationToken cancellationToken)
+    public Task CopyAsync(CopyRule rule, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
-            return _copying = CopyAfterAsync(_copying, outdatedFor, cancellationToken);
+            return _copying = CopyAfterAsync(_copying, rule, cancellationToken);
         }
     }
 
     private bool IsHere(PendingEntry entry) => entry.Partition == partition;
 
-    private async Task CopyAfterAsync(Task earlier, TimeSpan outdatedFor, CancellationToken cancellationToken)
+    private async Task CopyAfterAsync(Task earlier, CopyRule rule, CancellationToken cancellationToken)
     {
         await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
 
@@ -87,7 +87,7 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
         }
 
         var register = _read.Current.Register;
-        var copies = host.Run((engine, now) => engine.BeginCopies(partition, now - outdatedFor));
+        var copies = host.Run((engine, now) => engine.BeginCopies(now, partition, rule));
         var isStored = false;
         try
         {

@@ -96,14 +96,26 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
         Publish("healthy", "shared");
         TakeDeliveries().FindAll(static delivery => delivery.Queue.Subscriber == Healthy).ForEach(delivery => _engine.OnDelivered(_now, delivery));
 
-        Assert.Empty(_engine.BeginCopies(partition: 0, outdatedBy: _now - TimeSpan.FromTicks(1)));
-        var copy = Assert.Single(_engine.BeginCopies(partition: 0, outdatedBy: _now));
+        Assert.Empty(_engine.BeginCopies(_now, partition: 0, CopyRule.Usual));
+        var copy = Assert.Single(_engine.BeginCopies(_now + CopyRule.Usual.After, partition: 0, CopyRule.Usual));
 
         Assert.Equal([new WaitingSubscriber("sick", Skipped: 0)], Assert.Single(copy.Batches).Waiting!);
         Assert.Equal(["1"], _removed);
         _engine.Add(_now, [new PendingEntry(partition: 0, new("copy", Version: 4), copy.Entry.Place, copy.Batches)]);
         Assert.Equal(["1", "2"], _removed);
         Assert.Empty(TakeDeliveries());
+    }
+
+    [Fact]
+    public void Names_of_a_large_audience_do_not_fill_the_backlog()
+    {
+        Subscriber[] audience = [.. Enumerable.Range(1, 1000).Select(static number => new Subscriber(new(number, 0, 0, new byte[8]), GrainId.Create("viewer", "1")))];
+        _subscribers = stream => stream.GetKeyAsString() == "news" ? audience : [Sick];
+        Publish([.. Enumerable.Repeat("news", 100), "other"]);
+
+        var copies = _engine.BeginCopies(_now + CopyRule.Usual.After, partition: 0, CopyRule.Usual);
+
+        Assert.Equal([.. Enumerable.Repeat(1000, 8), 1], copies.Select(static copy => copy.Batches[0].Waiting!.Length));
     }
 
     void IDeliveryOutput.Start(Call call)

@@ -40,10 +40,10 @@ public sealed class StuckStreamTests
     [Fact]
     public async Task Stuck_stream_refuses_only_its_own_publishers()
     {
-        await using var site = await StreamSite.StartAsync(configure: static options => options.MaxBacklogSize = 64 * 1024);
+        await using var site = await StreamSite.StartAsync(configure: static options => options.MaxBacklogSize = 1024 * 1024);
         site.Break("bad");
 
-        var (accepted, refusal) = await FillAsync(number => site.Implicit("bad").OnNextAsync(number));
+        var (accepted, refusal) = await FillAsync(number => site.Implicit("bad").OnNextBatchAsync(Enumerable.Range(number * 1000, 1000)));
 
         Assert.Contains("'events/implicit-reader/bad' waits for the subscriber implicitreader", refusal.Message, StringComparison.Ordinal);
         foreach (var number in StreamSite.Numbers(300))
@@ -51,21 +51,21 @@ public sealed class StuckStreamTests
             await site.Implicit($"good{number % 3}").OnNextAsync(number);
         }
 
-        await site.Implicit("large").OnNextBatchAsync(StreamSite.Numbers(1000)); // while that is on its way, its stream holds much
-        await site.Implicit("large").OnNextBatchAsync(StreamSite.Numbers(1000));
+        await site.Implicit("large").OnNextBatchAsync(StreamSite.Numbers(10_000)); // while that is on its way, its stream holds much
+        await site.Implicit("large").OnNextBatchAsync(StreamSite.Numbers(10_000));
         await Assert.ThrowsAsync<CoordinationLimitException>(() => site.Implicit("bad").OnNextBatchAsync(StreamSite.Numbers(100)));
         site.Mend();
-        await site.ExpectAsync("bad", StreamSite.Numbers(accepted));
+        await site.ExpectAsync("bad", StreamSite.Numbers(accepted * 1000));
     }
 
     [Fact]
     public async Task Failing_class_with_ever_new_streams_refuses_only_its_namespace()
     {
-        await using var site = await StreamSite.StartAsync(configure: static options => options.MaxBacklogSize = 64 * 1024);
+        await using var site = await StreamSite.StartAsync(configure: static options => options.MaxBacklogSize = 1024 * 1024);
         site.Break("bad");
         await site.Reader("good").SubscribeAsync("s");
 
-        var (_, refusal) = await FillAsync(number => site.Implicit($"bad{number}").OnNextAsync(number));
+        var (_, refusal) = await FillAsync(number => site.Implicit($"bad{number}").OnNextBatchAsync(StreamSite.Numbers(1000)));
 
         Assert.Matches(@"namespace 'implicit-reader' .* 'events/implicit-reader/bad\d+' waits for the subscriber implicitreader", refusal.Message);
         foreach (var number in StreamSite.Numbers(300))

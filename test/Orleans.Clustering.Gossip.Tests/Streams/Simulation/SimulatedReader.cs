@@ -158,7 +158,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
     /// <summary>A write that fails may still arrive, also after the crash of this silo.</summary>
     private void Copy(Reading reading) => While(reading, 2, () =>
     {
-        var copies = _world.Bug == DeliveryBug.NeverCopies ? [] : Engine.BeginCopies(reading.Partition, Time.Now - DeliveryLimits.CopyAfter);
+        var copies = _world.Bug == DeliveryBug.NeverCopies ? [] : Engine.BeginCopies(Time.Now, reading.Partition, CopyRule.Usual);
         if (_world.Bug == DeliveryBug.RemovesOriginalFirst)
         {
             copies.ForEach(copy => _world.Store.Remove(copy.Entry.Stored.Version));
