@@ -15,7 +15,8 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
     private readonly ITimer _timer;
     private Instant _timerDue = Instant.Never;
 
-    public DeliveryHost(DeliveryLimits limits, SubscriberDirectory directory, SubscriberCalls calls, EntryRemover remover, StreamLog log, ProviderMetrics metrics)
+    public DeliveryHost(
+        DeliveryLimits limits, SubscriberDirectory directory, SubscriberCalls calls, EntryRemover remover, StreamLog log, ProviderMetrics metrics)
     {
         _engine = new DeliveryEngine(limits, this);
         _directory = directory;
@@ -69,7 +70,15 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
                 _log.OnRepeated(call);
             }
 
-            await (call is Delivery delivery ? DeliverAsync(delivery) : FindAsync((Lookup)call)).ConfigureAwait(false);
+            if (call is Delivery delivery)
+            {
+                await _calls.DeliverAsync(delivery).ConfigureAwait(false);
+                OnDelivered(delivery);
+            }
+            else
+            {
+                await FindAsync((Lookup)call).ConfigureAwait(false);
+            }
         }
         catch (Exception e)
         {
@@ -97,9 +106,8 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
         }
     }
 
-    private async Task DeliverAsync(Delivery delivery)
+    private void OnDelivered(Delivery delivery)
     {
-        await _calls.DeliverAsync(delivery).ConfigureAwait(false);
         _metrics.Count(EventOutcome.Delivered, delivery.Stream.Id, delivery.Batches.Sum(static owed => owed.Events));
         lock (_gate)
         {

@@ -97,7 +97,8 @@ internal sealed class OrleansInternals
 
     /// <summary>Asks the grain that keeps a stream's explicit subscriptions. Orleans' public list lacks their filter data.</summary>
     public Task<PubSubSubscriptionState[]> AskForSubscriptionsAsync(IGrainFactory grains, QualifiedStreamId stream) =>
-        (Task<PubSubSubscriptionState[]>)_getConsumers.Invoke(grains.GetGrain(RendezvousOf($"{stream}")).AsReference(_rendezvous), stream, CancellationToken.None)!;
+        (Task<PubSubSubscriptionState[]>)_getConsumers.Invoke(
+            grains.GetGrain(RendezvousOf($"{stream}")).AsReference(_rendezvous), stream, CancellationToken.None)!;
 
     /// <summary>Reads the stored state of that grain.</summary>
     public async Task<IEnumerable<PubSubSubscriptionState>> ReadSubscriptionsAsync(GossipGrainStorage storage, QualifiedStreamId stream)

@@ -37,7 +37,8 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         _jobs = new BackgroundJobs(_node, _log);
         _directory = new SubscriberDirectory(provider, services);
         _recorder = _directory.Classes is { } classes ? new ClassRecorder(provider, classes, services) : null;
-        var limits = new DeliveryLimits { BatchesPerCall = Math.Max(1, services.GetOptionsByName<StreamPullingAgentOptions>(provider).BatchContainerBatchSize) };
+        var agents = services.GetOptionsByName<StreamPullingAgentOptions>(provider);
+        var limits = new DeliveryLimits { BatchesPerCall = Math.Max(1, agents.BatchContainerBatchSize) };
         var calls = new SubscriberCalls(provider, _directory, _log, services);
         var metrics = services.GetRequiredService<StreamMetrics>().Of(provider);
         _host = new DeliveryHost(limits, _directory, calls, new EntryRemover(_node.Store.Queues), _log, metrics);
@@ -71,7 +72,8 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
 
         if (request.Verb is BacklogVerb.Skip or BacklogVerb.Discard && reply.Namespaces.Length > 0)
         {
-            await Task.WhenAll(_readers.Select(static each => each.Key.CopyAsync(CopyRule.AtOnce, each.Value))).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var copies = _readers.Select(static each => each.Key.CopyAsync(CopyRule.AtOnce, each.Value));
+            await Task.WhenAll(copies).WaitAsync(cancellationToken).ConfigureAwait(false);
             await Removed.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 

@@ -85,7 +85,8 @@ public sealed class DashboardIncidentTests
 
         await Expect(page, "#troubles p >> nth=0").ToHaveTextAsync("Start b again: its process has ended. Start c again: its process has ended.");
         await Expect(page, "#rows .why li >> nth=0").ToContainTextAsync("dead");
-        var time = DateTimeOffset.FromUnixTimeMilliseconds((long)await page.EvaluateAsync<double>("latest.members.find(each => each.name === 'b').why[0].time"));
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(
+            (long)await page.EvaluateAsync<double>("latest.members.find(each => each.name === 'b').why[0].time"));
         await Expect(page, "#rows .why time >> nth=0").ToContainTextAsync($"{time.ToOffset(TimeSpan.FromHours(5.5)):HH':'mm':'ss}");
     }
 

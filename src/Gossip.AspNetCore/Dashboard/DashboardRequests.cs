@@ -61,7 +61,8 @@ internal sealed class DashboardRequests(IServiceProvider services, DashboardRead
             for (byte[]? last = null; ;)
             {
                 var next = _feed.NextAsync(last, cancellation.Token);
-                while (last is not null && await Task.WhenAny(next, Task.Delay(BeatPeriod, TimeProvider.System, cancellation.Token)).ConfigureAwait(false) != next)
+                while (last is not null
+                    && await Task.WhenAny(next, Task.Delay(BeatPeriod, TimeProvider.System, cancellation.Token)).ConfigureAwait(false) != next)
                 {
                     await SendAsync(Beat).ConfigureAwait(false);
                 }

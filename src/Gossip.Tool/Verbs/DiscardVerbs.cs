@@ -73,7 +73,8 @@ internal static class DiscardVerbs
             throw new ToolException(ExitCode.Usage, "Name a namespace, a stream, or a --subscriber whose events to discard. `gossip streams` lists them.");
         }
 
-        var reply = await StreamsVerb.AskAsync(call, StreamsVerb.ForListing(call, request) with { Verb = isConfirmed ? BacklogVerb.Discard : BacklogVerb.List });
+        var verb = isConfirmed ? BacklogVerb.Discard : BacklogVerb.List;
+        var reply = await StreamsVerb.AskAsync(call, StreamsVerb.ForListing(call, request) with { Verb = verb });
         var events = reply.Namespaces.Sum(static sum => sum.Events);
         if (events > 0 || call.Output.IsJson)
         {

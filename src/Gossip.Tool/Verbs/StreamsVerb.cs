@@ -105,7 +105,8 @@ internal static class StreamsVerb
         var limit = new Option<int?>("--limit") { Description = description };
         limit.Validators.Add(static result =>
         {
-            if (result.Tokens is [var token] && int.TryParse(token.Value, CultureInfo.InvariantCulture, out var value) && value is < 1 or > BacklogRequest.MaxLimit)
+            if (result.Tokens is [var token] && int.TryParse(token.Value, CultureInfo.InvariantCulture, out var value)
+                && value is < 1 or > BacklogRequest.MaxLimit)
             {
                 result.AddError($"--limit must be between 1 and {BacklogRequest.MaxLimit}.");
             }

@@ -88,7 +88,8 @@ internal sealed record BacklogSum(string Provider, string Namespace, long Subscr
 
     public static BacklogSum[] Join(IEnumerable<BacklogSum> sums)
     {
-        var joined = sums.GroupBy(static sum => (sum.Provider, sum.Namespace), static (_, group) => group.Aggregate(Add)).OrderBy(static sum => sum.Since).ToList();
+        var joined = sums.GroupBy(static sum => (sum.Provider, sum.Namespace), static (_, group) => group.Aggregate(Add))
+            .OrderBy(static sum => sum.Since).ToList();
         return joined.Count <= MaxCount
             ? [.. joined]
             : [.. joined.Take(MaxCount), joined.Skip(MaxCount).Aggregate(Add) with { Namespace = "_OTHER" }];

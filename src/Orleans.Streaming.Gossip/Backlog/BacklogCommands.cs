@@ -85,7 +85,8 @@ internal sealed class BacklogCommands(string provider, DeliveryHost host, Serial
         for (var index = waiting.Min(static each => each.Owed.Skipped); index < batch.Stored.Count; index++)
         {
             string[] subscribers = [.. waiting.Where(each => each.Owed.Skipped <= index).Select(static each => each.Subscriber?.ToString()).OfType<string>()];
-            var known = new BacklogEvent(provider, waiting[0].Owed.TokenAt(index), batch.Entry.PublishedAt, subscribers, batch.Stored.Types, Value: null, error);
+            var known = new BacklogEvent(
+                provider, waiting[0].Owed.TokenAt(index), batch.Entry.PublishedAt, subscribers, batch.Stored.Types, Value: null, error);
             yield return values is null ? known : WithValue(known, values[index]);
         }
     }

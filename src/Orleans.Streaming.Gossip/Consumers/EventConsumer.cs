@@ -27,22 +27,21 @@ internal sealed class EventConsumer(OrleansInternals orleans, StreamTracing trac
 
     private readonly ConcurrentDictionary<CallKey, Outcome> _calls = [];
 
-    public async Task<bool> DeliverAsync(GuidId subscription, QualifiedStreamId stream, EventBatch[] batches)
+    /// <summary>It awaits nothing, because each await throws a handler's exception again, and thousands of streams may be stuck.</summary>
+    public Task<bool> DeliverAsync(GuidId subscription, QualifiedStreamId stream, EventBatch[] batches)
     {
         var context = contexts.GrainContext;
         var key = new CallKey(subscription.Guid, stream, batches[0].SequenceToken, batches.Length);
         if (_calls.TryGetValue(key, out var earlier) && earlier.HoldsFor(context))
         {
-            return await earlier.Task.ConfigureAwait(false);
+            return earlier.Task;
         }
 
         var began = TimeProvider.System.GetTimestamp();
         var outcome = new Outcome(context, HandleAsync(context, subscription, stream, batches));
         _calls[key] = outcome;
-        await ((Task)outcome.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var isWorthKeeping = outcome.IsHandled && TimeProvider.System.GetElapsedTime(began) >= SlowCall;
-        _ = ForgetAsync(key, outcome, isWorthKeeping ? Retention : TimeSpan.Zero);
-        return await outcome.Task.ConfigureAwait(false);
+        _ = ForgetAsync(key, outcome, began);
+        return outcome.Task;
     }
 
     private async Task<bool> HandleAsync(IGrainContext context, GuidId subscription, QualifiedStreamId stream, EventBatch[] batches)
@@ -54,9 +53,14 @@ internal sealed class EventConsumer(OrleansInternals orleans, StreamTracing trac
         return own[0].WasRead;
     }
 
-    private async Task ForgetAsync(CallKey key, Outcome outcome, TimeSpan delay)
+    private async Task ForgetAsync(CallKey key, Outcome outcome, long began)
     {
-        await Task.Delay(delay, TimeProvider.System).ConfigureAwait(false);
+        await ((Task)outcome.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (outcome.IsHandled && TimeProvider.System.GetElapsedTime(began) >= SlowCall)
+        {
+            await Task.Delay(Retention, TimeProvider.System).ConfigureAwait(false);
+        }
+
         _calls.TryRemove(KeyValuePair.Create(key, outcome));
     }
 

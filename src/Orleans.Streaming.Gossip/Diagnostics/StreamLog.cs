@@ -114,7 +114,8 @@ internal sealed partial class StreamLog(string provider, IServiceProvider servic
         + "The delivery is repeated. To give up on the event, run `gossip streams skip`.")]
     private partial void LogWaiting(string eventType, string stream, string subscriber, int failures, string reason, Exception? error);
 
-    [LoggerMessage(982, LogLevel.Warning, "The events of the stream '{Stream}' wait, because its subscriptions cannot be read. Check the PubSubStore. {Reason}")]
+    [LoggerMessage(
+        982, LogLevel.Warning, "The events of the stream '{Stream}' wait, because its subscriptions cannot be read. Check the PubSubStore. {Reason}")]
     private partial void LogUnaddressed(string stream, string reason);
 
     [LoggerMessage(983, LogLevel.Warning, "Orleans has dropped the client {Subscriber}, so its subscription to the stream '{Stream}' has ended.")]
@@ -126,7 +127,8 @@ internal sealed partial class StreamLog(string provider, IServiceProvider servic
     [LoggerMessage(985, LogLevel.Warning, "{Problem}")]
     private partial void LogJobFailed(string problem, Exception error);
 
-    [LoggerMessage(986, LogLevel.Warning, "The node {Sender} has removed waiting events ({Events}) of the streams '{Stream}' for the subscribers {Subscriber}.")]
+    [LoggerMessage(
+        986, LogLevel.Warning, "The node {Sender} has removed waiting events ({Events}) of the streams '{Stream}' for the subscribers {Subscriber}.")]
     private partial void LogDiscarded(string sender, long events, string stream, string subscriber);
 
     [LoggerMessage(987, LogLevel.Warning, "The node {Sender} has discarded the class {GrainClass}, which no silo has. Events no longer wait for it.")]

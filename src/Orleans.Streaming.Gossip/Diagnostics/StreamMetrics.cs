@@ -30,7 +30,7 @@ internal sealed class StreamMetrics
         AddGauge("gossip.events.backlog.size", "By", "Size of the events that wait in the partitions of this silo.", static backlog => backlog.Bytes);
         AddGauge("gossip.events.backlog.age", "s", "Age of the oldest event that waits in the partitions of this silo.", static backlog => backlog.Seconds);
 
-        void AddGauge(string name, string unit, string description, Func<NamespaceBacklog, long> read) => node.Context.Meter.Gauge(name, unit, description, () =>
+        void AddGauge(string name, string unit, string text, Func<NamespaceBacklog, long> read) => node.Context.Meter.Gauge(name, unit, text, () =>
             from provider in _providers
             from backlog in provider.Value.ReadBacklog()
             select (read(backlog.Value), TagsOf(provider.Key, backlog.Key)));

@@ -32,7 +32,9 @@ internal sealed class StreamTracing(SafeLogger<StreamTracing> logger)
     }
 
     /// <summary>Ends a span when its work has ended.</summary>
-    public async Task FollowAsync(Activity? span, Task work)
+    public Task FollowAsync(Activity? span, Task work) => span is null ? work : StopAfterAsync(span, work);
+
+    private async Task StopAfterAsync(Activity span, Task work)
     {
         try
         {
@@ -52,7 +54,8 @@ internal sealed class StreamTracing(SafeLogger<StreamTracing> logger)
     private static ActivityContext ParentOf(StoredBatch batch) =>
         ActivityContext.TryParse(batch.TraceParent, batch.TraceState, isRemote: true, out var parent) ? parent : default;
 
-    private Activity? Start(ActivitySource source, string operation, ActivityKind kind, string provider, StreamId stream, int events, List<ActivityContext> parents)
+    private Activity? Start(
+        ActivitySource source, string operation, ActivityKind kind, string provider, StreamId stream, int events, List<ActivityContext> parents)
     {
         try
         {
@@ -66,7 +69,8 @@ internal sealed class StreamTracing(SafeLogger<StreamTracing> logger)
                 new("gossip.stream.provider", provider),
                 new("gossip.stream.key", key),
             ];
-            var span = source.StartActivity($"{operation} {name}", kind, parents.FirstOrDefault(), tags, parents.Select(static parent => new ActivityLink(parent)));
+            var links = parents.Select(static parent => new ActivityLink(parent));
+            var span = source.StartActivity($"{operation} {name}", kind, parents.FirstOrDefault(), tags, links);
             return events > 1 ? span?.SetTag("messaging.batch.message_count", events) : span;
         }
         catch (Exception e)

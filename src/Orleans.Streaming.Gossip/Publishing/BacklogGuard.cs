@@ -77,7 +77,8 @@ internal sealed class BacklogGuard(string provider, int maxBacklog, GossipNode n
         var namespaceLimit = 4 * streamLimit;
         if (sums.Length > 0 && sums.Sum(static sum => sum.Bytes) >= namespaceLimit)
         {
-            var cause = $"Many streams of the namespace '{name}' are behind, so it is refused. The stream {Describe(sums.MaxBy(static sum => sum.LateBytes)!)}.";
+            var furthest = sums.MaxBy(static sum => sum.LateBytes)!;
+            var cause = $"Many streams of the namespace '{name}' are behind, so it is refused. The stream {Describe(furthest)}.";
             return new(CreateError(size, CommonLimit, cause), IsFinal: sums.Sum(static sum => sum.LateBytes) >= namespaceLimit);
         }
 

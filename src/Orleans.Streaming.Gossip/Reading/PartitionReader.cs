@@ -61,8 +61,8 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
         var listing = await Queues.ListKeysAsync(_queue, cancellationToken).ConfigureAwait(false);
         var present = listing.Entries.Select(static entry => entry.Version).ToHashSet();
         await WaitUntilReadAsync(present.DefaultIfEmpty().Max(), listing.Register, cancellationToken).ConfigureAwait(false);
-        host.Run((engine, _) => engine.Drop(
-            entry => IsHere(entry) && listing.Register == _read.Current.Register && entry.Stored.Version <= listing.Version && !present.Contains(entry.Stored.Version)));
+        host.Run((engine, _) => engine.Drop(entry => IsHere(entry) && listing.Register == _read.Current.Register
+            && entry.Stored.Version <= listing.Version && !present.Contains(entry.Stored.Version)));
     }
 
     /// <summary>Replaces the entries that have been outdated for some time. It waits for earlier calls, so that it includes the entries of those.</summary>

@@ -7,7 +7,7 @@ using Orleans.Streams;
 
 namespace Orleans.Streaming.Gossip;
 
-/// <summary>Chooses a silo's partitions while silos of 0.14 run. Those read by Orleans' ring of all silos, so reading by another rule would double events.</summary>
+/// <summary>Chooses a silo's partitions while silos of 0.14 run. Those read by Orleans' ring of all silos, so another rule would double events.</summary>
 /// <remarks>The ring also gives partitions to silos without the provider. So a partition's owner steps in when its first entry does not move.</remarks>
 internal sealed class RolloutShare(string provider, IServiceProvider services)
 {

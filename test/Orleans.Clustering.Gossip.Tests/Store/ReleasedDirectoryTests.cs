@@ -192,7 +192,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         if (!isBackup)
         {
-            await Awaiting.UntilAsync(async () => await silo.Node.Store.ListAsync("orleans/state/PubSubStore/", Token) is [_]); // that of the explicit subscriber
+            await Awaiting.UntilAsync(async () => await silo.Node.Store.ListAsync("orleans/state/PubSubStore/", Token) is [_]); // the explicit one
         }
 
         Assert.Equal(new(StoredEvents.Urgency.High), await silo.Node.Store.GetAsync<StoredEvents.Ticket>("ticket", Token));

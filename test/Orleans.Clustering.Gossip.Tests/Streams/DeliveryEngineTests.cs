@@ -109,7 +109,8 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
     [Fact]
     public void Names_of_a_large_audience_do_not_fill_the_backlog()
     {
-        Subscriber[] audience = [.. Enumerable.Range(1, 1000).Select(static number => new Subscriber(new(number, 0, 0, new byte[8]), GrainId.Create("viewer", "1")))];
+        Subscriber[] audience =
+            [.. Enumerable.Range(1, 1000).Select(static number => new Subscriber(new(number, 0, 0, new byte[8]), GrainId.Create("viewer", "1")))];
         _subscribers = stream => stream.GetKeyAsString() == "news" ? audience : [Sick];
         Publish([.. Enumerable.Repeat("news", 100), "other"]);
 

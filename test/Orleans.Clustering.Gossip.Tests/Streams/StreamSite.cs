@@ -70,7 +70,8 @@ internal sealed class StreamSite : IAsyncDisposable, IStreamFailureHandler
     public static int[] Numbers(int count) => [.. Enumerable.Range(0, count)];
 
     public static async Task<string> DescribeAsync(HealthCheckService health) => string.Join(
-        ' ', (await health.CheckHealthAsync()).Entries.Values.Where(static each => each.Status != HealthStatus.Healthy).Select(static each => each.Description));
+        ' ',
+        (await health.CheckHealthAsync()).Entries.Values.Where(static each => each.Status != HealthStatus.Healthy).Select(static each => each.Description));
 
     public ISiloBuilder AddTo(ISiloBuilder silo) => silo.AcceptLoss()
         .ConfigureServices(services => services.AddSingleton(this).AddKeyedSingleton<IStreamFailureHandler>(Provider, this));

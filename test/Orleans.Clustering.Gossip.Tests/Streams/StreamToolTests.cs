@@ -50,7 +50,8 @@ public sealed class StreamToolTests
         var serializer = site.Cluster.Service<Serializer>(site.Cluster.Test.Silos[0]);
         var stream = site.Implicit("bad").StreamId;
         var publishedAt = (long)HybridTimestamp.ToMicros(TimeProvider.System.GetUtcNow().AddSeconds(-61));
-        var old = new QueuedCopy(Place: 1, publishedAt, serializer.SerializeToArray<StoredBatch[]>([StoredBatch.Create(serializer, stream, [0], context: null)]));
+        StoredBatch[] batches = [StoredBatch.Create(serializer, stream, [0], context: null)];
+        var old = new QueuedCopy(Place: 1, publishedAt, serializer.SerializeToArray(batches));
         site.Break("bad");
 
         await site.Store.Queues.AppendAsync(new([new(Partitions.KeyOf(StreamSite.Provider, Partitions.Of(stream)), old.Encode())], Limit: 4096), Token);

@@ -179,9 +179,11 @@ public sealed class StuckStreamTests
     /// <summary>The new readers know only what the store has, as after a crash.</summary>
     private static async Task RestartReadersAsync(StreamSite site)
     {
-        var management = site.Cluster.Client.GetGrain<IManagementGrain>(0);
-        await management.SendControlCommandToProvider<PersistentStreamProvider>(StreamSite.Provider, (int)PersistentStreamProviderCommand.StopAgents, null, Token);
+        await SendAsync(PersistentStreamProviderCommand.StopAgents);
         await Awaiting.UntilAsync(async () => await site.Backlog.ListAsync(null, Token) is []);
-        await management.SendControlCommandToProvider<PersistentStreamProvider>(StreamSite.Provider, (int)PersistentStreamProviderCommand.StartAgents, null, Token);
+        await SendAsync(PersistentStreamProviderCommand.StartAgents);
+
+        Task SendAsync(PersistentStreamProviderCommand command) => site.Cluster.Client.GetGrain<IManagementGrain>(0)
+            .SendControlCommandToProvider<PersistentStreamProvider>(StreamSite.Provider, (int)command, null, Token);
     }
 }

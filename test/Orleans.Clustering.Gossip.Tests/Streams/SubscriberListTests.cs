@@ -153,7 +153,8 @@ public sealed class SubscriberListTests : IDisposable
 
         await cluster.Client.GetStreamProvider("evnets").GetStream<int>(ImplicitReader.Namespace, "k").OnNextAsync(0);
 
-        foreach (var health in new[] { cluster.Client.ServiceProvider.GetRequiredService<HealthCheckService>(), cluster.Service<HealthCheckService>(cluster.Test.Silos[0]) })
+        var ofClient = cluster.Client.ServiceProvider.GetRequiredService<HealthCheckService>();
+        foreach (var health in new[] { ofClient, cluster.Service<HealthCheckService>(cluster.Test.Silos[0]) })
         {
             await Awaiting.UntilAsync(async () => await StreamSite.DescribeAsync(health) is var problems
                 && problems.Contains("No running silo has the stream provider 'evnets'", StringComparison.Ordinal)

@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
-/// <summary>Imports the entries of queues. They are appended anew, in the order of their places, because a running reader never looks behind its position.</summary>
+/// <summary>Imports the entries of queues. They are appended anew, in the order of their places, because a running reader never looks back.</summary>
 internal sealed class QueueImport(StoreQueues queues)
 {
     /// <summary>The entries that the store lacks. A <see cref="QueuedCopy"/> comes after its original in a backup, and replaces it.</summary>

@@ -88,7 +88,8 @@ internal sealed class DeliveryWorld
     public bool IsTroubled { get; private set; } = true;
 
     /// <summary>The numbers of a batch's events, without some of the first.</summary>
-    public static IEnumerable<int> NumbersOf(StoredBatch batch, int skipped = 0) => Enumerable.Range(BitConverter.ToInt32(batch.Events), batch.Count).Skip(skipped);
+    public static IEnumerable<int> NumbersOf(StoredBatch batch, int skipped = 0) =>
+        Enumerable.Range(BitConverter.ToInt32(batch.Events), batch.Count).Skip(skipped);
 
     /// <summary>Returns the version of the new entry.</summary>
     public long Append(int partition, long? place, StoredBatch[] batches)
@@ -122,7 +123,8 @@ internal sealed class DeliveryWorld
         batch.Waiting?.Any(waiting => waiting.Id == subscriber.Id && NumbersOf(batch, waiting.Skipped).Contains(number)) ?? true;
 
     private ILookup<int, StoredBatch> ListStored() => Store.Values.SelectMany(static entry => entry.Batches)
-        .SelectMany(static batch => NumbersOf(batch), static (batch, number) => (batch, number)).ToLookup(static each => each.number, static each => each.batch);
+        .SelectMany(static batch => NumbersOf(batch), static (batch, number) => (batch, number))
+        .ToLookup(static each => each.number, static each => each.batch);
 
     private void CheckStored()
     {
