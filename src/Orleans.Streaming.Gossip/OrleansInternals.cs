@@ -10,6 +10,7 @@ namespace Orleans.Streaming.Gossip;
 internal sealed class OrleansInternals
 {
     private const string RendezvousName = "PubSubRendezvousGrain";
+    private const string HostedPrefix = "hosted-";
     private const BindingFlags Members = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     private readonly Assembly _assembly;
@@ -66,6 +67,14 @@ internal sealed class OrleansInternals
     public static bool IsRefusedToken(Exception error) =>
         error.GetBaseException() is ArgumentException cause && cause.Message.Contains("non-rewindable", StringComparison.Ordinal);
 
+    /// <summary>Gets the silo of an observer that a silo's own client has created, or null. Its key is <c>hosted-ADDRESS+ID</c>.</summary>
+    public static SiloAddress? FindHost(GrainId observer)
+    {
+        var client = $"{observer.Key}".Split('+')[0];
+        var isHosted = observer.IsClient() && client.StartsWith(HostedPrefix, StringComparison.Ordinal);
+        return isHosted ? SiloAddress.FromParsableString(client[HostedPrefix.Length..]) : null;
+    }
+
     public IStreamPubSub GetPubSub(IServiceProvider services, StreamPubSubType kind) =>
         (IStreamPubSub)_pubSub.Invoke(services.GetRequiredService(_runtime), kind)!;
 
@@ -101,11 +110,12 @@ internal sealed class OrleansInternals
             grains.GetGrain(RendezvousOf($"{stream}")).AsReference(_rendezvous), stream, CancellationToken.None)!;
 
     /// <summary>Reads the stored state of that grain.</summary>
-    public async Task<IEnumerable<PubSubSubscriptionState>> ReadSubscriptionsAsync(GossipGrainStorage storage, QualifiedStreamId stream)
-    {
-        var state = await _states.FindAsync(storage, RendezvousOf($"{stream}")).ConfigureAwait(false);
-        return state is null ? [] : (IEnumerable<PubSubSubscriptionState>)_consumers.Invoke(state)!;
-    }
+    public Task<ReadOnlyMemory<byte>> ReadRowAsync(GossipGrainStorage storage, QualifiedStreamId stream) =>
+        storage.FindAsync(RendezvousName, RendezvousOf($"{stream}"), CancellationToken.None);
+
+    /// <summary>Gets the subscriptions in the result of <see cref="ReadRowAsync"/>.</summary>
+    public PubSubSubscriptionState[] DecodeRow(GossipGrainStorage storage, QualifiedStreamId stream, ReadOnlyMemory<byte> row) =>
+        _states.Decode(storage, RendezvousOf($"{stream}"), row) is { } state ? [.. (IEnumerable<PubSubSubscriptionState>)_consumers.Invoke(state)!] : [];
 
     /// <summary>Lists the producers in the stored states of a provider's streams.</summary>
     public IAsyncEnumerable<(QualifiedStreamId Stream, GrainId Producer)> ListProducersAsync(
@@ -128,7 +138,7 @@ internal sealed class OrleansInternals
 
     private abstract class StateReader
     {
-        public abstract Task<object?> FindAsync(GossipGrainStorage storage, GrainId grain);
+        public abstract object? Decode(GossipGrainStorage storage, GrainId grain, ReadOnlyMemory<byte> row);
 
         public abstract IAsyncEnumerable<object> ListAsync(GossipGrainStorage storage, GrainId start, CancellationToken cancellationToken);
     }
@@ -136,8 +146,7 @@ internal sealed class OrleansInternals
     private sealed class StateReader<T> : StateReader
         where T : class
     {
-        public override async Task<object?> FindAsync(GossipGrainStorage storage, GrainId grain) =>
-            await storage.FindAsync<T>(RendezvousName, grain, CancellationToken.None).ConfigureAwait(false);
+        public override object? Decode(GossipGrainStorage storage, GrainId grain, ReadOnlyMemory<byte> row) => storage.Decode<T>(grain, row);
 
         public override IAsyncEnumerable<object> ListAsync(GossipGrainStorage storage, GrainId start, CancellationToken cancellationToken) =>
             storage.ListAsync<T>(RendezvousName, start, cancellationToken);

@@ -1,5 +1,4 @@
 using Gossip.Tests;
-using Gossip.Tests.Transport;
 using Microsoft.Playwright;
 
 namespace Gossip.AspNetCore.Tests;

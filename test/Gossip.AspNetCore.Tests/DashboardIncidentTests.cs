@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Gossip.Operations;
 using Gossip.Silos;
 using Gossip.Testing;
-using Gossip.Tests;
 using Gossip.Tests.Transport;
 using Microsoft.Playwright;
 using Xunit;

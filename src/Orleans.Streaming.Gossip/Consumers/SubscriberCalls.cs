@@ -18,6 +18,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
     private readonly IGrainFactory _grains = services.GetRequiredService<IGrainFactory>();
     private readonly Serializer _serializer = services.GetRequiredService<Serializer>();
     private readonly GossipNode _node = services.GetRequiredService<GossipNode>();
+    private readonly IClusterMembershipService _membership = services.GetRequiredService<IClusterMembershipService>();
     private readonly IStreamFilter? _filter = services.GetKeyedService<IStreamFilter>(provider);
     private readonly IStreamFailureHandler? _failureHandler = services.GetKeyedService<IStreamFailureHandler>(provider);
     private readonly TimeSpan _overdueAfter = services.GetOptionsByName<StreamPullingAgentOptions>(provider).MaxEventDeliveryTime;
@@ -63,7 +64,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         if (error is ClientNotAvailableException && subscriber.Grain.IsClient())
         {
             // No gateway knows a living client either, until it has connected again after their restart.
-            if (failingFor >= _clientDropTimeout)
+            if (failingFor >= _clientDropTimeout || await HasEndedWithItsSiloAsync(subscriber.Grain).ConfigureAwait(false))
             {
                 await directory.PubSub.UnregisterConsumer(GuidId.GetGuidId(subscriber.Subscription), stream).ConfigureAwait(false);
                 log.OnClientDropped(delivery);
@@ -74,6 +75,22 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
             await ReportAsync(delivery, stream, error).ConfigureAwait(false);
             delivery.IsReported = true;
         }
+    }
+
+    /// <summary>A silo's own client cannot return. A silo that the table lacks has ended too, because it was there before it could subscribe.</summary>
+    private async Task<bool> HasEndedWithItsSiloAsync(GrainId client)
+    {
+        if (OrleansInternals.FindHost(client) is not { } silo)
+        {
+            return false;
+        }
+
+        if (_membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.None)
+        {
+            await _membership.Refresh().ConfigureAwait(false);
+        }
+
+        return _membership.CurrentSnapshot.GetSiloStatus(silo) is SiloStatus.Dead or SiloStatus.None;
     }
 
     private EventBatch ToEventBatch(OwedBatch owed) =>

@@ -158,6 +158,15 @@ internal sealed class DeliveryEngine
         _slots.Release(call);
         call.Failures++;
         call.Error = error;
+        if (call is Delivery { Queue: { HasFailed: false } queue })
+        {
+            queue.HasFailed = true;
+            foreach (var owed in queue.Batches)
+            {
+                PendingEntries.OnStuck(now, owed.Batch);
+            }
+        }
+
         _pausing.Enqueue(call, now + _limits.PauseAfter(call.Failures));
         StartAdmitted(now);
     }
@@ -198,6 +207,11 @@ internal sealed class DeliveryEngine
             count++;
             var queue = CollectionsMarshal.GetValueRefOrAddDefault(stream.Queues, subscriber, out _) ??= new SubscriberQueue(stream, subscriber);
             queue.Add(new OwedBatch(batch, skipped));
+            if (queue.HasFailed)
+            {
+                PendingEntries.OnStuck(now, batch);
+            }
+
             if (queue.Delivery is null)
             {
                 BeginDelivery(now, queue);

@@ -72,8 +72,11 @@ internal sealed class PendingEntries(Action<string> remove)
 
         batch.Unconfirmed = subscribers;
         batch.Entry.Unconfirmed += subscribers - 1;
+    }
 
-        // Until the store names them, the next reader would also give the batch to those that subscribe meanwhile.
+    /// <summary>Notes that a batch may wait for long. Until the store names its subscribers, the next reader would also give it to later ones.</summary>
+    public static void OnStuck(Instant now, PendingBatch batch)
+    {
         if (batch.Stored.Waiting is null)
         {
             MarkOutdated(now, batch.Entry);

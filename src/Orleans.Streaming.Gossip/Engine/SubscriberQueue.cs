@@ -20,6 +20,8 @@ internal sealed class SubscriberQueue(StreamState stream, Subscriber subscriber)
     /// <summary>The delivery of the first batches. A queue has one at a time, which keeps its order.</summary>
     public Delivery? Delivery { get; set; }
 
+    public bool HasFailed { get; set; }
+
     public void Add(OwedBatch owed)
     {
         _batches.AddLast(owed);

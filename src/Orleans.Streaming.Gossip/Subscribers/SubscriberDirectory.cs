@@ -16,6 +16,7 @@ internal sealed class SubscriberDirectory
     private readonly OrleansInternals _orleans;
     private readonly IGrainFactory _grains;
     private readonly GrainBindingsResolver _bindings;
+    private readonly SubscriptionRows? _rows;
 
     public SubscriberDirectory(string provider, IServiceProvider services)
     {
@@ -36,6 +37,7 @@ internal sealed class SubscriberDirectory
             var storage = services.GetKeyedService<IGrainStorage>(provider)
                 ?? services.GetKeyedService<IGrainStorage>(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME);
             OwnStorage = storage as GossipGrainStorage;
+            _rows = OwnStorage is null ? null : new SubscriptionRows(OwnStorage, _orleans);
             IdleGrains = OwnStorage is null ? new IdleRendezvous(PubSub) : null;
         }
     }
@@ -88,11 +90,11 @@ internal sealed class SubscriberDirectory
         return (grain, PubSub.CreateSubscriptionId(stream, grain));
     }
 
-    private async Task<IEnumerable<PubSubSubscriptionState>> FindExplicitAsync(QualifiedStreamId stream)
+    private async Task<PubSubSubscriptionState[]> FindExplicitAsync(QualifiedStreamId stream)
     {
-        if (OwnStorage is not null)
+        if (_rows is not null)
         {
-            return await _orleans.ReadSubscriptionsAsync(OwnStorage, stream).ConfigureAwait(false);
+            return await _rows.ReadAsync(stream).ConfigureAwait(false);
         }
 
         if (IdleGrains is null)

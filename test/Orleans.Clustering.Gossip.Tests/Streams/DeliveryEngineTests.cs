@@ -113,6 +113,8 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
             [.. Enumerable.Range(1, 1000).Select(static number => new Subscriber(new(number, 0, 0, new byte[8]), GrainId.Create("viewer", "1")))];
         _subscribers = stream => stream.GetKeyAsString() == "news" ? audience : [Sick];
         Publish([.. Enumerable.Repeat("news", 100), "other"]);
+        Assert.Empty(_engine.BeginCopies(_now + CopyRule.Usual.After, partition: 0, CopyRule.Usual)); // so far, they are only slow
+        TakeDeliveries().ForEach(delivery => _engine.OnFailed(_now, delivery, new TimeoutException()));
 
         var copies = _engine.BeginCopies(_now + CopyRule.Usual.After, partition: 0, CopyRule.Usual);
 

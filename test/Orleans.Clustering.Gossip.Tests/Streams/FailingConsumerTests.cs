@@ -129,6 +129,23 @@ public sealed class FailingConsumerTests
     }
 
     [Fact]
+    public async Task Own_client_of_a_silo_is_unsubscribed_as_soon_as_that_silo_has_ended()
+    {
+        await using var site = await StreamSite.StartAsync(
+            silos: 3, more: static silo => silo.Configure<SiloMessagingOptions>(static options => options.ClientDropTimeout = TimeSpan.FromHours(1)));
+        var silo = site.Cluster.Test.Silos[2];
+        var stream = site.Explicit("s").StreamId;
+        await site.Cluster.Service<IClusterClient>(silo).GetStreamProvider(StreamSite.Provider).GetStream<int>(stream)
+            .SubscribeAsync(static (_, _) => Task.CompletedTask);
+        await site.Cluster.Test.StopSiloAsync(silo, Token);
+
+        await site.Cluster.Service<IClusterClient>(site.Cluster.Test.Silos[0]).GetStreamProvider(StreamSite.Provider).GetStream<int>(stream).OnNextAsync(0);
+
+        await site.UntilDrainedAsync();
+        Assert.Empty(await site.Subscriptions.GetSubscriptions(StreamSite.Provider, stream));
+    }
+
+    [Fact]
     public async Task Grain_that_fails_at_a_lost_client_stays_subscribed()
     {
         await using var site = await StreamSite.StartAsync(

@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Providers.Streams.Common;
 using Orleans.Serialization;
 using Orleans.Streaming.Gossip;
-using Orleans.Streams;
 using Xunit;
 
 namespace Orleans.Clustering.Gossip.Tests.Streams;

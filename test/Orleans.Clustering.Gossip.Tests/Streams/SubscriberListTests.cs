@@ -59,7 +59,8 @@ public sealed class SubscriberListTests : IDisposable
         await using var site = await StreamSite.StartAsync(silos: 2, more: silo => SetClass(silo, hasClass));
         var workers = site.Cluster.Test.Silos.ToList();
         hasClass = false;
-        await site.Cluster.Test.StartAdditionalSilosAsync(2);
+        await site.Cluster.Test.StartAdditionalSiloAsync();
+        await site.Cluster.Test.StartAdditionalSiloAsync();
         await site.Cluster.AwaitActiveAsync(4);
         await Task.Delay(TimeSpan.FromSeconds(1), Token); // they look at the manifests five times a second
         foreach (var worker in workers)
