@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Gossip.Operations;
 using Gossip.Silos;
 using Gossip.Testing;
-using Gossip.Tests.Transport;
 using Microsoft.Playwright;
 using Xunit;
 using static Gossip.AspNetCore.Tests.DashboardBrowser;
