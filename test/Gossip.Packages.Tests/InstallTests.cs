@@ -330,7 +330,7 @@ public sealed partial class InstallTests(Workshop workshop) : IClassFixture<Work
         var packages = Directory.GetFiles(workshop.Packages, "*.nupkg");
         Assert.Equal(16, packages.Count(static package => !ToolOfOnePlatform().IsMatch(package)));
         Assert.All(packages, CheckDescription);
-        Assert.Matches(@"^0\.14\.\d{10}(\.\d+)?$", workshop.Version);
+        Assert.Matches(@"^0\.15\.\d{10}(\.\d+)?$", workshop.Version);
         Assert.All(packages, package => Assert.EndsWith($".{workshop.Version}.nupkg", package, StringComparison.Ordinal));
     }
 
