@@ -54,7 +54,7 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
 
     /// <summary>The attempt runs outside the lock, and without the <see cref="RequestContext"/> of the call that has ended before it.</summary>
     void IDeliveryOutput.Start(Call call) =>
-        ThreadPool.UnsafeQueueUserWorkItem(static work => _ = work.Host.AttemptAsync(work.Call), (Host: this, Call: call), preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(static work => _ = work.Host.AttemptAsync(work.Call), (Host: this, Call: call), preferLocal: true);
 
     void IDeliveryOutput.Remove(string key) => _remover.Add(key);
 

@@ -36,7 +36,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         }
 
         var stream = new QualifiedStreamId(provider, delivery.Stream.Id);
-        var (grain, subscription) = directory.Locate(stream, subscriber);
+        var (grain, subscription, consumer) = FindAddress(delivery, stream);
         batches[0].ImportRequestContext();
         if (MayLackOurConsumer(grain) && delivery.Error is not TimeoutException)
         {
@@ -46,7 +46,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         }
 
         // A class subscribes to a whole namespace, so ignoring some of its streams is a choice.
-        var isSeen = await _grains.GetGrain<IEventConsumer>(grain).DeliverAsync(subscription, stream, batches).ConfigureAwait(false);
+        var isSeen = await consumer.DeliverAsync(subscription, stream, batches).ConfigureAwait(false);
         if (!isSeen && !subscriber.IsImplicit)
         {
             throw new InvalidOperationException(
@@ -75,6 +75,21 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
             await ReportAsync(delivery, stream, error).ConfigureAwait(false);
             delivery.IsReported = true;
         }
+    }
+
+    /// <summary>Finding it costs a sixth of a delivery, so a queue keeps it until an attempt fails. Its class may have gone then.</summary>
+    private Address FindAddress(Delivery delivery, QualifiedStreamId stream)
+    {
+        var queue = delivery.Queue;
+        if (delivery.Failures == 0 && queue.Address is Address known)
+        {
+            return known;
+        }
+
+        var (grain, subscription) = directory.Locate(stream, queue.Subscriber);
+        var address = new Address(grain, subscription, _grains.GetGrain<IEventConsumer>(grain));
+        queue.Address = address;
+        return address;
     }
 
     /// <summary>A silo's own client cannot return. A silo that the table lacks has ended too, because it was there before it could subscribe.</summary>
@@ -149,4 +164,6 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         async Task TellAsync(Exception news) =>
             await _orleans.ReportErrorAsync(consumer, subscription, news).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    private sealed record Address(GrainId Grain, GuidId Subscription, IEventConsumer Consumer);
 }
