@@ -4,7 +4,11 @@ using System.Reflection;
 namespace Gossip.SiloProgram.Values;
 
 /// <summary>A value, the type that its writer declares, and the type that its reader asks for.</summary>
-internal sealed record DrawnValue(object Value, Type Written, Type Read);
+internal sealed record DrawnValue(object Value, Type Written, Type Read)
+{
+    /// <summary>Draws a further value of the same type.</summary>
+    public required Func<object> DrawAgain { get; init; }
+}
 
 /// <summary>Draws a type, and a value of it. A seed gives the same in each process.</summary>
 /// <param name="seed">The seed.</param>
@@ -21,7 +25,7 @@ internal sealed class ValueDraw(int seed, bool drawsRisks = false)
             (typeof(Pair<,>), null), (typeof(Pair<,>), null), (typeof(Document<,>), typeof(IDocument)), (typeof(Sale<,>), typeof(Happening)));
         var root = Record(definition, OneOf(Text, Text, Scalar)(), Any(MaxDepth));
         var read = OneOf(root.Type, basis, basis) ?? root.Type;
-        return new(root.Create(), OneOf(root.Type, root.Type, root.Type, read), read);
+        return new(root.Create(), OneOf(root.Type, root.Type, root.Type, read), read) { DrawAgain = root.Create };
     }
 
     private static Shape Of<T>(Func<T> create) => new(typeof(T), () => create()!);
@@ -36,14 +40,38 @@ internal sealed class ValueDraw(int seed, bool drawsRisks = false)
 
     private Shape Any(int depth) => drawsRisks && depth > 0 && _random.Next(2) == 0 ? Risk(Any(depth - 1)) : Usual(depth);
 
-    private Shape Risk(Shape content) => _random.Next(6) switch
+    private Shape Risk(Shape content) => _random.Next(11) switch
     {
         0 => Record(typeof(WithHidden<>), content),
         1 => Collection(nameof(Derived), content),
         2 => Collection(nameof(Compared), content),
         3 => OneOf(Scalar(), content) with { Type = typeof(object) },
+        4 => Collection(nameof(Viewed), content),
+        5 or 6 => Collection(nameof(Guarded), content),
+        7 => Record(typeof(WithEffects<>), content),
+        8 => Collection(nameof(Nested), content),
         _ => Collection(nameof(Initialized), content),
     };
+
+    private Shape Viewed<T>(Shape item) => Of(() => new WithViews<T> { Waiting = new(Some<T>(item)), Region = OneOf("north", "south") });
+
+    /// <summary>Most values suit their constructors, so that a type's first value seems to prove it harmless.</summary>
+    private Shape Guarded<T>(Shape content)
+    {
+        return OneOf(
+            Of(() => new Validated<T>((T)content.Create(), 1) { Count = Count() }),
+            Of(() => new Clamped<T>((T)content.Create(), 1) { Count = Count() }),
+            Of(() => new Clamped<int>(0, 1) { Count = Count() }),
+            Of(() => Ranked.SetOf(Count(), Count())));
+
+        int Count() => OneOf(1, 2, 50, -3, 120);
+    }
+
+    private Shape Nested<T>(Shape content) => Of(() =>
+    {
+        var leaf = new Tree<T> { Content = (T)content.Create() };
+        return Enumerable.Range(0, OneOf(2, 12, 25)).Aggregate(leaf, static (inner, _) => new() { Children = { ["sub"] = inner } });
+    });
 
     private Shape Derived<T>(Shape item)
     {

@@ -40,7 +40,14 @@ internal static partial class ValueText
 
     private static string FieldsOf(object value)
     {
+        _ = (value as IHasCache)?.Title;
         var fields = value.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic);
         return string.Join(", ", fields.OrderBy(static field => field.MetadataToken).Select(field => Of(field.GetValue(value))));
     }
+}
+
+/// <summary>Is shown with its cache full.</summary>
+internal interface IHasCache
+{
+    string Title { get; }
 }

@@ -279,7 +279,6 @@ public sealed class MessagePackWriterTests
             "9999",
             Fails("c70cff000000007fffffffffffffff", static (ref MessagePackReader reader) => reader.ReadDateTime()),
             StringComparison.Ordinal);
-        Assert.Throws<PayloadException>(() => Write(static (ref MessagePackWriter writer, string text) => writer.WriteString(text), "\ud800"));
 
         static string Fails<T>(string hex, ScalarReader<T> read) => Assert.Throws<PayloadException>(() => Read(Convert.FromHexString(hex), read)).Message;
     }

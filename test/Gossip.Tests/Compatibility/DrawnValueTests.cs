@@ -1,8 +1,6 @@
 using System.Diagnostics;
-using System.IO.Compression;
 using System.Text.Json;
 using Gossip.SiloProgram.Values;
-using Gossip.Tests.Wire;
 using Samples;
 using Xunit;
 using static Gossip.SiloProgram.Values.ValueVerb;
@@ -99,16 +97,7 @@ public sealed class DrawnValueTests : IDisposable
     /// <summary>Fills the data directory, and returns how 0.6 has read its own values.</summary>
     private ILookup<string, ValueReading> Unpack(string name)
     {
-        foreach (var line in File.ReadLines(Path.Combine(RepositoryFile.Folder, "test", "Gossip.Tests", "Compatibility", "Released", name)))
-        {
-            var words = line.Split(' ');
-            var file = new FileInfo(Path.Combine(_directory.FullName, words[0]));
-            file.Directory!.Create();
-            using var packed = new BrotliStream(new MemoryStream(Convert.FromBase64String(words[1])), CompressionMode.Decompress);
-            using var unpacked = file.Create();
-            packed.CopyTo(unpacked);
-        }
-
+        PackedDirectory.Unpack(name, _directory);
         return ParseReadings(File.ReadAllText(Path.Combine(_directory.FullName, "readings")));
     }
 

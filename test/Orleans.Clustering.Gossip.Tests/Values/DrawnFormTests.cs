@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
@@ -16,11 +17,15 @@ namespace Orleans.Clustering.Gossip.Tests;
 public sealed class DrawnFormTests(StateStorage storage) : IClassFixture<StateStorage>
 {
     private const int Seeds = 400;
+    private const int RiskyValuesOfType = 4;
+
+    /// <summary>Far above the usual milliseconds, and far below the hours of a comparison that doubles with each level.</summary>
+    private static readonly TimeSpan LongestWrite = TimeSpan.FromSeconds(20);
 
     private static readonly int FirstSeed = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_FIRST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     private static readonly Regex UsualComparers = new(
-        @"(CollisionResistant\w+|\w*EqualityComparer)(`\d)?", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture);
+        @"(CollisionResistant\w+|CollisionGuard|\w*EqualityComparer)(`\d)?", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture);
 
     private readonly ValueNode _silo = ValueNode.Silo();
     private readonly ValueNode _worker = ValueNode.Worker();
@@ -61,7 +66,10 @@ public sealed class DrawnFormTests(StateStorage storage) : IClassFixture<StateSt
         Assert.InRange(results.Count, Seeds / 4, Seeds);
     }
 
-    /// <summary>The least shares of kept values show that no way refuses all.</summary>
+    /// <summary>
+    /// Each kept value is read and judged by its fields, also if the writer has skipped its check, so a wrong proof fails. The least shares of kept values show
+    /// that no way refuses all.
+    /// </summary>
     [Theory]
     [InlineData(nameof(StoreOnSilo), 50)]
     [InlineData(nameof(StoreOnWorker), 20)]
@@ -77,7 +85,7 @@ public sealed class DrawnFormTests(StateStorage storage) : IClassFixture<StateSt
         var results = Play(way, WithUsualComparers);
 
         AssertNone(results.Where(static result => result.Returned is { } returned && returned != result.Expected));
-        Assert.InRange(results.Count(static result => result.Returned is not null), Seeds * leastPercent / 100, Seeds - 1);
+        Assert.InRange(results.Count(static result => result.Returned is not null), results.Count * leastPercent / 100, results.Count - 1);
     }
 
     /// <summary>A worker's collections have comparers that resist chosen keys.</summary>
@@ -100,15 +108,25 @@ public sealed class DrawnFormTests(StateStorage storage) : IClassFixture<StateSt
     private List<Result> Play(string way, Func<string, string> show)
     {
         var method = typeof(DrawnFormTests).GetMethod(way, BindingFlags.Instance | BindingFlags.NonPublic)!;
-        return [.. Enumerable.Range(FirstSeed, Seeds).Select(PlaySeed)];
+        return [.. Enumerable.Range(FirstSeed, Seeds).SelectMany(PlaySeed)];
 
-        Result PlaySeed(int seed)
+        IEnumerable<Result> PlaySeed(int seed)
         {
             var drawn = new ValueDraw(seed, _isRisky).Draw();
+            var further = Enumerable.Range(1, _isRisky ? RiskyValuesOfType - 1 : 0).Select(_ => drawn with { Value = drawn.DrawAgain() });
+            return further.Prepend(drawn).Select(each => PlayValue(seed, each));
+        }
+
+        Result PlayValue(int seed, DrawnValue drawn)
+        {
             var type = $"{ValueText.NameOf(drawn.Value.GetType())} as {drawn.Read.Name}";
+            var before = (ValueText.Of(drawn.Value), StaticData.Text);
+            var start = Stopwatch.GetTimestamp();
             try
             {
                 var (expected, returned) = ((object, object?))method.MakeGenericMethod(drawn.Written, drawn.Read).Invoke(this, [drawn.Value])!;
+                Assert.True(Stopwatch.GetElapsedTime(start) < LongestWrite, $"Seed {seed}, {type} is slow.");
+                Assert.True(before == (ValueText.Of(drawn.Value), StaticData.Text), $"Seed {seed}, {type} has changed the value or static data.");
                 return new(seed, type, show(ValueText.Of(expected)), returned is null ? null : show(ValueText.Of(returned)));
             }
             catch (TargetInvocationException e)

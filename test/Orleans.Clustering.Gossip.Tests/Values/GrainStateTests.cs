@@ -162,7 +162,7 @@ public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateS
     {
         Dictionary<string, int> anyCase = new(StringComparer.OrdinalIgnoreCase);
 
-        Assert.Matches(@"^WithHidden\._content .* \[Id\]", RefusalOf(new WithHidden<int>(7)));
+        Assert.Matches(@"^WithHidden\._content [^\[]*\[NonSerialized\].* \[Id\]", RefusalOf(new WithHidden<int>(7)));
         Assert.Matches(@"^Page\.Total .* collection", RefusalOf(new Page<int> { Total = 3 }));
         Assert.Matches(@"^Carrying\.Value would lose its comparer.* initializer", RefusalOf(new Carrying<Dictionary<string, int>>(anyCase)));
 
@@ -170,7 +170,7 @@ public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateS
     }
 
     [Fact]
-    public void Plain_state_is_not_read_back_unless_its_text_or_depth_is_at_risk()
+    public void Plain_state_is_not_read_back_unless_its_keys_or_depth_are_at_risk()
     {
         Carrying<List<ReadBackTests.Counted>> plain = new([new("tea", 2)]);
         storage.Write(plain);
@@ -180,7 +180,6 @@ public sealed class GrainStateTests(StateStorage storage) : IClassFixture<StateS
         storage.Write(plain);
 
         Assert.Equal(before, ReadBackTests.Counted.Created.Value);
-        Assert.Throws<PayloadException>(() => storage.Write(new Carrying<string>("ab\U0001F600"[..3])));
         Assert.Throws<PayloadException>(() => storage.Write(new Dictionary<string, string>(StringComparer.Ordinal) { ["$ref"] = "1" }));
         Assert.Throws<PayloadException>(() => storage.Write(deep));
         Assert.True(storage.Pass(Ring.Closed()) is var ring && ring.Next!.Next == ring);

@@ -30,8 +30,8 @@ public sealed class ReadBackTests
             () => MessagePayload.From(hidden), () => global::Gossip.MessagePackCodec.Default.Serialize(hidden),
         ];
 
-        Assert.All(
-            writes, static write => Assert.Matches(@"^WithHidden\._content .*\[JsonInclude\].*\[JsonIgnore\]", Assert.Throws<PayloadException>(write).Message));
+        var errors = writes.Select(static write => Assert.Throws<PayloadException>(write).Message);
+        Assert.All(errors, static error => Assert.Matches(@"^WithHidden\._content [^\[]*\[NonSerialized\].*\[JsonInclude\]", error));
         Assert.Equal("50", _worker.Pass(new Included().Deposit(50)).ToString());
     }
 
@@ -48,7 +48,7 @@ public sealed class ReadBackTests
     {
         var items = Enumerable.Range(0, 2000).Select(static number => new Numbered { Number = number }).ToList();
         var comparisons = 0;
-        var comparison = new global::Gossip.Codecs.CopyComparison(isConverted: _ => ++comparisons < 0); // asked for each pair that differs
+        var comparison = new global::Gossip.Codecs.CopyComparison(new() { IsConverted = _ => ++comparisons < 0 }); // asked for each pair that differs
 
         Assert.Null(comparison.Compare(items.ToHashSet(), items.Select(Copy).Reverse().ToHashSet(), typeof(HashSet<Numbered>)));
         Assert.InRange(comparisons, 1, 10 * items.Count);
@@ -60,8 +60,6 @@ public sealed class ReadBackTests
     public void Plain_value_is_not_read_back_and_another_one_is()
     {
         List<Counted> plain = [new("tea", 2)];
-        _worker.Store(plain);
-        _worker.Send(plain); // the first writes try the constructor
         var before = Counted.Created.Value;
 
         _worker.Store(plain);

@@ -13,9 +13,6 @@ internal abstract class CodecContracts
     /// <summary>The class of the codec, for remedies.</summary>
     public abstract string CodecName { get; }
 
-    /// <summary>Whether a number or a text keeps its value, whatever a constructor makes of it.</summary>
-    public abstract bool RestoresScalars { get; }
-
     public ContractCheck CheckOf(Type type) => _checks.GetOrAdd(type, static (type, codec) => new(codec, type), this);
 
     public void ThrowIfRefused(Type type)
@@ -38,6 +35,9 @@ internal abstract class CodecContracts
     /// <summary>Whether some bytes have U+FFFD from a writer that puts it in place of half a surrogate pair.</summary>
     public abstract bool MayHaveChangedText(ReadOnlySpan<byte> written);
 
-    protected static Treatment TreatmentOf(JsonTypeInfo info) =>
-        info.Kind == JsonTypeInfoKind.None && !UserCode.IsLibrary(info.Converter.GetType()) ? Treatment.Converted : Treatment.ByContract;
+    protected static Treatment TreatmentOf(JsonTypeInfo info) => info.Kind switch
+    {
+        JsonTypeInfoKind.None when !UserCode.IsLibrary(info.Converter.GetType()) => Treatment.Converted,
+        _ => Treatment.ByContract,
+    };
 }

@@ -15,6 +15,8 @@ internal sealed class ContractCheck
     private static readonly Type[] StackTypes =
         [typeof(Stack), typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
 
+    private static readonly Type[] ProcessLocalTypes = [typeof(MemberInfo), typeof(Delegate), typeof(nint), typeof(nuint)];
+
     private readonly CodecContracts _codec;
     private readonly Type _root;
 
@@ -34,35 +36,57 @@ internal sealed class ContractCheck
     public List<JsonTypeInfo> Objects { get; } = [];
 
     /// <summary>Whether a closed type names its derived types only by their short names.</summary>
-    public bool InfersDerivedTypes => Objects.Exists(
-        static info =>
-            info.PolymorphismOptions is not null && !info.Type.CustomAttributes.Any(static found => found.AttributeType.IsSubclassOf(typeof(JsonAttribute))));
+    public bool InfersDerivedTypes => Objects.Where(static info => info.PolymorphismOptions is not null).Any(static info => !HasJsonAttribute(info.Type));
 
-    private static bool IsProcessLocal(Type type) =>
-        type.IsAssignableTo(typeof(MemberInfo)) || type.IsAssignableTo(typeof(Delegate)) || type == typeof(nint) || type == typeof(nuint);
+    private static bool HasJsonAttribute(Type type) => type.CustomAttributes.Any(static found => found.AttributeType.IsSubclassOf(typeof(JsonAttribute)));
 
-    private static bool HasConstructor(JsonTypeInfo info) => info.CreateObject is not null || info.ConstructorAttributeProvider is not null
-        || info.Type.IsValueType || info.Properties.Any(static property => property.AssociatedParameter is not null);
+    private static bool IsProcessLocal(Type type) => Array.Exists(ProcessLocalTypes, type.IsAssignableTo);
+
+    private static bool IsStack(Type type) => StackTypes.Contains(type.IsGenericType ? type.GetGenericTypeDefinition() : type);
+
+    private static bool HasConstructor(JsonTypeInfo info) => info switch
+    {
+        { CreateObject: not null } or { ConstructorAttributeProvider: not null } or { Type.IsValueType: true } => true,
+        _ => info.Properties.Any(static property => property.AssociatedParameter is not null),
+    };
 
     private void Check(Type type, string? member)
     {
-        type = Nullable.GetUnderlyingType(type) ?? type;
-        if (Refusal is not null || !Types.Add(type) || FindContract(type, member) is not { } info)
+        type = ValueLayout.WithoutNullable(type);
+        var needsCheck = Refusal is null && Types.Add(type);
+        if (!needsCheck || FindContract(type, member) is not { } info)
         {
             return;
         }
 
-        Refuse(type, member, FindObstacle(info));
-        Objects.AddRange(info.Kind == JsonTypeInfoKind.Object ? [info] : []);
+        if (FindObstacle(info) is { } reason)
+        {
+            Refuse(type, member, reason);
+        }
+
+        if (info.Kind == JsonTypeInfoKind.Object)
+        {
+            Objects.Add(info);
+        }
+
         var derived = info.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [];
         foreach (var part in derived.Append(info.KeyType).Append(info.ElementType).OfType<Type>())
         {
             Check(part, member ?? type.Name);
         }
 
-        foreach (var property in info.Properties.Where(property => !type.IsAbstract && property.Get is not null && PayloadContracts.IsRead(property)))
+        if (!type.IsAbstract)
         {
-            Check(property.PropertyType, $"{TypeNames.InSource(type)}.{(property.AttributeProvider as MemberInfo)?.Name ?? property.Name}");
+            CheckProperties(info);
+        }
+    }
+
+    private void CheckProperties(JsonTypeInfo info)
+    {
+        foreach (var property in info.Properties.Where(static property => property.Get is not null).Where(PayloadContracts.IsRead))
+        {
+            var name = (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
+            Check(property.PropertyType, $"{TypeNames.InSource(info.Type)}.{name}");
         }
     }
 
@@ -70,13 +94,18 @@ internal sealed class ContractCheck
     {
         try
         {
-            var info = _codec.TreatmentOf(type) == Treatment.ByContract ? _codec.ContractOf(type) : null;
-            if (info?.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)
+            if (_codec.TreatmentOf(type) != Treatment.ByContract)
+            {
+                return null;
+            }
+
+            var info = _codec.ContractOf(type);
+            if (info.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)
             {
                 _codec.ReadEmpty(info);
             }
 
-            return info is null || PayloadContracts.IsUnion(info) ? null : info;
+            return PayloadContracts.IsUnion(info) ? null : info;
         }
         catch (Exception e) when (e is PayloadException or NotSupportedException or InvalidOperationException)
         {
@@ -88,8 +117,7 @@ internal sealed class ContractCheck
     private string? FindObstacle(JsonTypeInfo info) => info switch
     {
         _ when IsProcessLocal(info.Type) => "it is meaningful only in this process. Send its name or its value instead.",
-        _ when StackTypes.Contains(info.Type.IsGenericType ? info.Type.GetGenericTypeDefinition() : info.Type) =>
-            "a stack arrives in reverse order. Send a list.",
+        _ when IsStack(info.Type) => "a stack arrives in reverse order. Send a list.",
         { Kind: not JsonTypeInfoKind.Object } => null,
         _ when info.PolymorphismOptions?.DerivedTypes.FirstOrDefault(static each => each.TypeDiscriminator is null).DerivedType is { Name: var name } =>
             $"[JsonDerivedType(typeof({name}))] has no type discriminator. Add one: [JsonDerivedType(typeof({name}), \"{name}\")].",
@@ -100,7 +128,6 @@ internal sealed class ContractCheck
         _ => null,
     };
 
-    private void Refuse(Type type, string? member, string? reason) => Refusal ??= reason is null
-        ? null
-        : $"{(member is null ? $"{type} cannot be a message" : $"{member} cannot be sent because it uses the type {type}")}: {reason}";
+    private void Refuse(Type type, string? member, string reason) =>
+        Refusal = member is null ? $"{type} cannot be a message: {reason}" : $"{member} cannot be sent because it uses the type {type}: {reason}";
 }

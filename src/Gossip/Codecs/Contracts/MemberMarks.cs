@@ -23,8 +23,8 @@ internal static class MemberMarks
         attribute?.NamedArguments.FirstOrDefault(option => option.MemberName == name).TypedValue.Value;
 
     /// <summary>Whether the user has said that a member may be lost.</summary>
-    public static bool IsExcluded(MemberInfo? member) => IsIgnoredByJson(member) || IsIgnoredByOthers(member)
-        || Has(member, "System.NonSerializedAttribute") || Has(member, "MessagePack.IgnoreMemberAttribute");
+    public static bool IsExcluded(MemberInfo? member) =>
+        HasAny(member, "System.NonSerializedAttribute", "MessagePack.IgnoreMemberAttribute") || IsIgnoredByJson(member) || IsIgnoredByOthers(member);
 
     public static bool IsIgnoredByJson(MemberInfo? member) => member?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition
         is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting or JsonIgnoreCondition.WhenReading;
@@ -32,23 +32,35 @@ internal static class MemberMarks
     /// <summary>Whether Orleans' grain storage leaves a member out. It may be a secret.</summary>
     public static bool IsWithheld(MemberInfo? member)
     {
-        var listsMembers = Has(member?.DeclaringType, DataContract)
-            || Find(member?.DeclaringType, "Newtonsoft.Json.JsonObjectAttribute") is { } json
-            && (json.ConstructorArguments is [{ Value: 1 }] || json.Option("MemberSerialization") is 1); // OptIn
-        return IsIgnoredByOthers(member) || (listsMembers && !Has(member, DataMember) && !Has(member, NewtonsoftProperty) && !IsListedForJson(member!));
+        if (member is null || IsListedForJson(member))
+        {
+            return false;
+        }
+
+        var isUnlisted = ListsMembers(member.DeclaringType) && !HasAny(member, DataMember, NewtonsoftProperty);
+        return isUnlisted || IsIgnoredByOthers(member);
     }
 
     /// <summary>Gets the name under which Orleans' grain storage keeps a member, if an attribute chooses one.</summary>
     public static string? OtherName(MemberInfo member)
     {
+        if (member.IsDefined(typeof(JsonPropertyNameAttribute)))
+        {
+            return null;
+        }
+
         var json = Find(member, NewtonsoftProperty);
-        var name = json?.ConstructorArguments.FirstOrDefault().Value ?? json.Option("PropertyName") ?? Find(member, DataMember).Option("Name");
-        return member.IsDefined(typeof(JsonPropertyNameAttribute)) ? null : name as string;
+        object?[] names = [json?.ConstructorArguments.FirstOrDefault().Value, json.Option("PropertyName"), Find(member, DataMember).Option("Name")];
+        return names.OfType<string>().FirstOrDefault();
     }
 
     /// <summary>Gets the converter that an attribute of System.Text.Json names.</summary>
-    public static Type? JsonConverter(MemberInfo? member) =>
-        member?.GetCustomAttribute<JsonConverterAttribute>(inherit: false) is { } found ? found.ConverterType ?? found.GetType() : null;
+    public static Type? JsonConverter(MemberInfo? member) => member?.GetCustomAttribute<JsonConverterAttribute>(inherit: false) switch
+    {
+        null => null,
+        { ConverterType: { } named } => named,
+        var derived => derived.GetType(),
+    };
 
     /// <summary>Gets the converter that an attribute of Newtonsoft.Json names, also for the items of a collection.</summary>
     public static Type? OtherConverter(MemberInfo? member) =>
@@ -59,12 +71,25 @@ internal static class MemberMarks
     public static bool MayHide(Type? converter) => converter is { Namespace: not "Newtonsoft.Json.Converters" } && !UserCode.IsLibrary(converter);
 
     /// <summary>Whether a converter writes enumerations as names. Each library has one, and applications derive theirs from it.</summary>
-    public static bool NamesEnums(Type? converter) =>
-        converter is not null && (converter.Name.Contains("StringEnum", StringComparison.Ordinal) || NamesEnums(converter.BaseType));
+    public static bool NamesEnums(Type? converter) => converter switch
+    {
+        null => false,
+        _ when converter.Name.Contains("StringEnum", StringComparison.Ordinal) => true,
+        _ => NamesEnums(converter.BaseType),
+    };
+
+    private static bool HasAny(MemberInfo? member, params string[] attributes) => Array.Exists(attributes, attribute => Has(member, attribute));
+
+    private static bool ListsMembers(Type? type)
+    {
+        const int OptIn = 1;
+        var json = Find(type, "Newtonsoft.Json.JsonObjectAttribute");
+        var mode = json?.ConstructorArguments is [var given] ? given.Value : null;
+        return Has(type, DataContract) || mode is OptIn || json.Option("MemberSerialization") is OptIn;
+    }
 
     private static bool IsIgnoredByOthers(MemberInfo? member) =>
-        (Has(member, "Newtonsoft.Json.JsonIgnoreAttribute") || Has(member, "System.Runtime.Serialization.IgnoreDataMemberAttribute"))
-            && !IsListedForJson(member!);
+        HasAny(member, "Newtonsoft.Json.JsonIgnoreAttribute", "System.Runtime.Serialization.IgnoreDataMemberAttribute") && !IsListedForJson(member!);
 
     private static bool IsListedForJson(MemberInfo member) =>
         member.IsDefined(typeof(JsonIncludeAttribute)) || member.IsDefined(typeof(JsonPropertyNameAttribute));

@@ -27,10 +27,17 @@ internal static class PayloadContracts
     /// </remarks>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
-    public static JsonTypeInfo<T> Reflect<T>() => JsonSerializer.IsReflectionEnabledByDefault || AppContext.GetData("EntryPointFilePath") is not null
-        ? Complete(_reflected ??= new(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver(), InferClosedTypePolymorphism = true })
-            .GetTypeInfo<T>()
-        : throw new NotSupportedException(NeedsReflection);
+    public static JsonTypeInfo<T> Reflect<T>()
+    {
+        var isScript = AppContext.GetData("EntryPointFilePath") is not null;
+        if (!JsonSerializer.IsReflectionEnabledByDefault && !isScript)
+        {
+            throw new NotSupportedException(NeedsReflection);
+        }
+
+        _reflected ??= new(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver(), InferClosedTypePolymorphism = true };
+        return Complete(_reflected).GetTypeInfo<T>();
+    }
 
     /// <summary>
     /// Gets the contract of a type that is not registered. Returns null without reflection, which is enough for simple types such as numbers.
@@ -60,8 +67,7 @@ internal static class PayloadContracts
     }
 
     /// <summary>Gets options that create completed contracts for the same types.</summary>
-    public static JsonSerializerOptions Complete(JsonSerializerOptions options) =>
-        CompletedOptions.TryGetValue(options, out var complete) ? complete : CompletedOptions.GetValue(options, CreateCompletedOptions);
+    public static JsonSerializerOptions Complete(JsonSerializerOptions options) => CompletedOptions.GetValue(options, CreateCompletedOptions);
 
     /// <summary>Throws if an object's type is derived from its declared type, because only the declared type's members would be written.</summary>
     public static void ThrowIfDerived(Type declared, object value)
@@ -84,7 +90,7 @@ internal static class PayloadContracts
     public static bool IsUnion(JsonTypeInfo info) =>
         info.Kind == JsonTypeInfoKind.Union || info.Converter.GetType().Name.StartsWith("FSharpUnion", StringComparison.Ordinal);
 
-    public static bool IsRead(JsonPropertyInfo property) => property.Set is not null || property.AssociatedParameter is not null;
+    public static bool IsRead(JsonPropertyInfo property) => property is { Set: not null } or { AssociatedParameter: not null };
 
     /// <summary>Whether an attribute leaves a property out while it has the default of its type.</summary>
     public static bool OmitsDefault(JsonPropertyInfo property, Type owner) =>
@@ -127,10 +133,8 @@ internal static class PayloadContracts
         foreach (var property in info.Properties.Where(static property => property.Get is not null))
         {
             var member = property.AttributeProvider as MemberInfo;
-            var isKeptFromOrleans =
-                layout.IsOrleans && Array.Find(layout.Members, each => each.HasName(member?.Name)) is { IsNonSerialized: true, HasId: false };
             property.Set ??= FindSetter(member);
-            if (isKeptFromOrleans || MemberMarks.IsWithheld(member) || ValueMember.IsLock(property.PropertyType))
+            if (IsKeptFromOrleans(layout, member) || MemberMarks.IsWithheld(member) || ValueMember.IsLock(property.PropertyType))
             {
                 (property.Get, property.IsRequired) = (null, false); // it is still read, because earlier values may have it
             }
@@ -140,22 +144,33 @@ internal static class PayloadContracts
             }
         }
 
-        if (!info.Type.IsSealed && info.PolymorphismOptions is null)
+        if (info is { Type.IsSealed: false, PolymorphismOptions: null })
         {
             var declared = info.Type;
             info.OnSerializing = (Action<object>)(value => ThrowIfDerived(declared, value)) + info.OnSerializing;
         }
     }
 
+    private static bool IsKeptFromOrleans(ValueLayout layout, MemberInfo? member) =>
+        layout.IsOrleans && layout.Find(member?.Name) is { IsNonSerialized: true, HasId: false };
+
     /// <summary>A default is left out only if the reader starts with it too.</summary>
     private static void KeepDefaultOverInitializer(JsonTypeInfo info, JsonPropertyInfo property)
     {
-        if (property.ShouldSerialize is not null && OmitsDefault(property, info.Type))
+        if (property.ShouldSerialize is not { } isWritten || !OmitsDefault(property, info.Type))
         {
-            var startsAsDefault = property.AssociatedParameter is { IsMemberInitializer: false } parameter
-                ? ValueLayout.IsDefault(parameter.DefaultValue)
-                : info.CreateObject is { } create && !property.ShouldSerialize(create(), property.Get!(create()));
-            property.ShouldSerialize = startsAsDefault ? property.ShouldSerialize : null;
+            return;
+        }
+
+        var startsAsDefault = (property.AssociatedParameter, info.CreateObject) switch
+        {
+            ({ IsMemberInitializer: false } parameter, _) => ValueLayout.IsDefault(parameter.DefaultValue),
+            (_, { } create) => !isWritten(create(), property.Get!(create())),
+            _ => false,
+        };
+        if (!startsAsDefault)
+        {
+            property.ShouldSerialize = null;
         }
     }
 
@@ -166,10 +181,7 @@ internal static class PayloadContracts
     private static Action<object, object?>? FindSetter(ICustomAttributeProvider? member) => member switch
     {
         PropertyInfo { SetMethod: not null } property => property.SetValue,
-        PropertyInfo property =>
-            property.DeclaringType?.GetField($"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic) is { } field
-                ? field.SetValue
-                : null,
+        PropertyInfo property when property.DeclaringType?.GetField($"<{property.Name}>k__BackingField", ValueLayout.Declared) is { } field => field.SetValue,
         FieldInfo field => field.SetValue,
         _ => null,
     };

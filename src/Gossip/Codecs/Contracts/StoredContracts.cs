@@ -15,10 +15,16 @@ internal static class StoredContracts
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Known = [];
 
     /// <summary>Gets the stored form of a completed contract. One that the user has created by hand stays as it is.</summary>
-    public static JsonTypeInfo<T>? Of<T>(JsonTypeInfo<T>? contract) => contract?.Options.TypeInfoResolver is { } resolver
-        ? Known.GetValue(contract.Options, options => PayloadContracts.Seal(new(options) { TypeInfoResolver = resolver.WithAddedModifier(Follow) }))
-            .GetTypeInfo<T>()
-        : contract;
+    public static JsonTypeInfo<T>? Of<T>(JsonTypeInfo<T>? contract)
+    {
+        if (contract?.Options.TypeInfoResolver is not { } resolver)
+        {
+            return contract;
+        }
+
+        var stored = Known.GetValue(contract.Options, options => PayloadContracts.Seal(new(options) { TypeInfoResolver = resolver.WithAddedModifier(Follow) }));
+        return stored.GetTypeInfo<T>();
+    }
 
     private static void Follow(JsonTypeInfo info)
     {

@@ -9,8 +9,6 @@ internal sealed class JsonContracts(JsonTypeInfo first) : CodecContracts
 {
     public override string CodecName => nameof(JsonCodec);
 
-    public override bool RestoresScalars => false;
-
     public override JsonTypeInfo ContractOf(Type type) => type == first.Type ? first : first.Options.GetTypeInfo(type);
 
     public override Treatment TreatmentOf(Type type) => ContractOf(type) switch

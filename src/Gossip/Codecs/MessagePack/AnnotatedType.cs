@@ -46,6 +46,26 @@ internal static class AnnotatedType
     /// <summary>Whether MessagePack-CSharp writes the type as an array.</summary>
     public static bool HasIntegerKeys(Type type) => type.GetMembers().Any(static member => member.GetCustomAttribute<KeyAttribute>()?.IntKey is not null);
 
+    /// <summary>Whether the formatter runs no callback, and each constructor that it may choose only stores its arguments.</summary>
+    public static bool IsReadWithoutCode(ValueLayout layout)
+    {
+        if (layout.Type.IsAssignableTo(typeof(IMessagePackSerializationCallbackReceiver)))
+        {
+            return false;
+        }
+
+        var candidates = layout.Type.GetConstructors(ValueLayout.Declared).Where(constructor => !IsCopyConstructor(constructor));
+        return candidates.All(constructor => ConstructorProof.OnlyStores(constructor, Array.ConvertAll(constructor.GetParameters(), MemberOf)));
+
+        bool IsCopyConstructor(ConstructorInfo constructor) => constructor.GetParameters() is [var only] && only.ParameterType == layout.Type;
+
+        ValueMember? MemberOf(ParameterInfo parameter) => Array.Find(
+            layout.Members,
+            member => member.Info.GetCustomAttribute<KeyAttribute>()?.IntKey is { } position
+                ? position == parameter.Position
+                : member.Info.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+    }
+
     /// <summary>
     /// Whether the source generator of MessagePack-CSharp 3 wrote a formatter. It marks none of them, but nests them in the resolver that an attribute of the
     /// assembly names. A formatter that accesses private members is nested in its own type instead.

@@ -23,7 +23,6 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
     private readonly ConcurrentDictionary<Type, MessagePackConverter> _converters = new();
     private readonly ConcurrentDictionary<Type, MessagePackSlot> _roots = new();
     private readonly ConcurrentDictionary<Type, object> _formatters = new();
-    private volatile bool _usesFormatters;
 
     /// <summary>Creates the contracts for one set of JSON options.</summary>
     /// <param name="jsonOptions">The options that supply the JSON contracts; null for types that need no contract.</param>
@@ -55,8 +54,6 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
 
     public override string CodecName => nameof(MessagePackCodec);
 
-    public override bool RestoresScalars => true;
-
     private MessagePackSecurity Security => field ??= UntrustedPayloads.GetSecurity(_userSerializerOptions, MaxDepth);
 
     /// <summary>Gets a comparer for the keys of one received collection. It withstands keys that an attacker chose for their equal hash codes.</summary>
@@ -84,7 +81,7 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
         GetConverter(collection.Type).ReadObject(ref reader);
     }
 
-    public override bool MayHaveChangedText(ReadOnlySpan<byte> written) => _usesFormatters && written.IndexOf("\uFFFD"u8) >= 0;
+    public override bool MayHaveChangedText(ReadOnlySpan<byte> written) => written.IndexOf("\uFFFD"u8) >= 0;
 
     public MessagePackSlot GetRootSlot(Type type) =>
         _roots.TryGetValue(type, out var root) ? root : _roots.GetOrAdd(type, static (type, contracts) => new MessagePackSlot(contracts, type), this);
@@ -196,7 +193,6 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
             formatter = StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!;
         }
 
-        _usesFormatters = true;
         var treatment = isGenerated || type.IsGenericType || type.IsArray ? Treatment.ByAttributes : Treatment.Converted;
         return (MessagePackConverter)Activator.CreateInstance(
             typeof(FormatterConverter<>).MakeGenericType(type), formatter, this, treatment, AnnotatedType.HasIntegerKeys(type))!;

@@ -15,12 +15,13 @@ internal static class Comparers
     public static bool IsKeyed(object collection) => PropertyOf(collection) is not null;
 
     /// <summary>Gets the comparer of a set or a dictionary, unless it compares as the default one does.</summary>
-    public static object? OwnOf(object collection)
+    public static object? OwnOf(object collection) => PropertyOf(collection)?.GetValue(collection) switch
     {
-        var comparer = PropertyOf(collection)?.GetValue(collection);
-        var isUsual = comparer is null || UsualTypes.GetOrAdd(comparer.GetType(), IsUsual) || (comparer == StringComparer.Ordinal && !IsSorted(collection));
-        return isUsual ? null : comparer;
-    }
+        null => null,
+        var comparer when UsualTypes.GetOrAdd(comparer.GetType(), IsUsual) => null,
+        var comparer when comparer == StringComparer.Ordinal && !IsSorted(collection) => null,
+        var comparer => comparer,
+    };
 
     /// <summary>Whether a collection of .NET would behave otherwise if it were built from its items and its declared type.</summary>
     public static bool IsMoreThanItems(object collection, Type declared)
@@ -30,8 +31,9 @@ internal static class Comparers
             return false;
         }
 
-        var takesDuplicates = declared.IsGenericType && declared.GetGenericTypeDefinition() == typeof(ICollection<>); // that is read as a list
-        return takesDuplicates || OwnOf(collection) is not null || (IsSorted(collection) && collection.GetType() != declared);
+        var isReadAsList = declared.Name == typeof(ICollection<>).Name;
+        var losesOrder = IsSorted(collection) && collection.GetType() != declared;
+        return isReadAsList || losesOrder || OwnOf(collection) is not null;
     }
 
     /// <summary>
@@ -44,19 +46,26 @@ internal static class Comparers
             return collection;
         }
 
-        object?[] arguments = [collection, property.GetValue(model)];
-        var constructor = Array.Find(model.GetType().GetConstructors(), each => each.GetParameters() is [var items, var comparer]
-            && items.ParameterType.IsInstanceOfType(collection) && comparer.ParameterType == property.PropertyType);
-        var ofImmutable = Array.Find(collection.GetType().GetMethods(), each => each.Name.StartsWith("WithComparer", StringComparison.Ordinal)
-            && each.GetParameters() is [var comparer] && comparer.ParameterType == property.PropertyType);
         try
         {
-            return constructor?.Invoke(arguments) ?? ofImmutable?.Invoke(collection, arguments[1..]) ?? collection;
+            var comparer = property.GetValue(model);
+            if (Array.Find(model.GetType().GetConstructors(), TakesItemsAndComparer) is { } constructor)
+            {
+                return constructor.Invoke([collection, comparer]);
+            }
+
+            var ofImmutable = collection.GetType().GetMethods().Where(static method => method.Name.StartsWith("WithComparer", StringComparison.Ordinal));
+            return ofImmutable.FirstOrDefault(TakesComparer)?.Invoke(collection, [comparer]) ?? collection;
         }
         catch (TargetInvocationException e) when (e.InnerException is ArgumentException)
         {
             return collection; // two of its keys are equal for that comparer
         }
+
+        bool TakesItemsAndComparer(MethodBase method) =>
+            method.GetParameters() is [var items, var last] && items.ParameterType.IsInstanceOfType(collection) && last.ParameterType == property.PropertyType;
+
+        bool TakesComparer(MethodBase method) => method.GetParameters() is [var only] && only.ParameterType == property.PropertyType;
     }
 
     private static bool IsSorted(object collection) => PropertyOf(collection)!.PropertyType.Name == typeof(IComparer<>).Name;
@@ -65,6 +74,10 @@ internal static class Comparers
         collection.GetType(), static type => Array.Find(type.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer"));
 
     /// <summary>The default comparers of .NET have no fields. Ours and MessagePack-CSharp's differ from them only in their hash codes.</summary>
-    private static bool IsUsual(Type comparer) => comparer.Assembly == typeof(Comparers).Assembly || comparer.Namespace == "MessagePack"
-        || (comparer is { Namespace: "System.Collections.Generic", BaseType.IsGenericType: true } && comparer.GetFields(ValueLayout.Declared) is []);
+    private static bool IsUsual(Type comparer) => comparer switch
+    {
+        { Namespace: "MessagePack" } => true,
+        { Namespace: "System.Collections.Generic", BaseType.IsGenericType: true } => comparer.GetFields(ValueLayout.Declared) is [],
+        _ => comparer.Assembly == typeof(Comparers).Assembly,
+    };
 }

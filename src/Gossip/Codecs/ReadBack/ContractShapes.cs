@@ -11,7 +11,7 @@ internal sealed class ContractShapes(CodecContracts codec)
     {
         // A dictionary needs no contract for its pairs.
         var layout = ValueLayout.Of(type);
-        if (type.Name == typeof(KeyValuePair<,>).Name || IsScalar(type))
+        if (layout.IsPair || IsScalar(type))
         {
             return new(layout) { Open = OpenMembersOf(layout), IsFinal = true };
         }
@@ -22,73 +22,103 @@ internal sealed class ContractShapes(CodecContracts codec)
             return new(layout);
         }
 
-        if (!CarriesState(info, layout, treatment))
+        if (RunsNoCode(info, layout, treatment) && CarriesState(info, layout, treatment))
         {
-            var isCollection =
-                layout.IsCollection && info.Kind != JsonTypeInfoKind.None && UserCode.IsLibrary(type) && type.Name != typeof(ArraySegment<>).Name;
-            return new(layout) { HasOnlyItems = isCollection ? items => HasOnlyItems(items, type) : null };
+            // A contract refuses a derived object.
+            return new(layout) { Open = OpenMembersOf(layout), IsFinal = treatment == Treatment.ByContract || type.IsSealed };
         }
 
-        var isByContract = treatment == Treatment.ByContract;
-        return new(layout)
-        {
-            Open = OpenMembersOf(layout),
-            IsFinal = isByContract || type.IsSealed, // a contract refuses a derived object
-            Constructor = TrialOf(info, skipsScalars: isByContract && codec.RestoresScalars),
-        };
+        return IsSimpleCollection(info, layout) ? new(layout) { HasOnlyItems = items => HasOnlyItems(items, type) } : new(layout);
     }
 
-    /// <summary>Whether a contract has each member of the state, and no setter or callback beside them.</summary>
-    private static bool CarriesState(JsonTypeInfo info, ValueLayout layout, Treatment treatment)
+    private static bool RunsNoCode(JsonTypeInfo info, ValueLayout layout, Treatment treatment)
     {
-        var hasCode = info is not { PolymorphismOptions: null, OnDeserializing: null, OnDeserialized: null } || layout.Secrets.HasOnlyOtherConverter;
-        var hidesFields = layout is { IsEquatable: true, State: [] };
-        if (info.Kind != JsonTypeInfoKind.Object || PayloadContracts.IsUnion(info) || hasCode || hidesFields || HasChecksOrUnknownArguments(info))
+        if (info is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, OnDeserializing: null, OnDeserialized: null })
         {
             return false;
+        }
+
+        if (PayloadContracts.IsUnion(info) || layout.Secrets.HasOnlyOtherConverter)
+        {
+            return false;
+        }
+
+        return treatment == Treatment.ByAttributes ? AnnotatedType.IsReadWithoutCode(layout) : HasProvenConstructor(info, layout);
+    }
+
+    private static bool HasProvenConstructor(JsonTypeInfo info, ValueLayout layout)
+    {
+        if (info.ConstructorAttributeProvider is not ConstructorInfo constructor)
+        {
+            return layout.Type.IsValueType; // a structure needs none
+        }
+
+        var members = new ValueMember?[constructor.GetParameters().Length];
+        foreach (var property in info.Properties)
+        {
+            if (property is { AssociatedParameter: { IsMemberInitializer: false } parameter, AttributeProvider: MemberInfo member })
+            {
+                members[parameter.Position] = layout.Find(member.Name);
+            }
+        }
+
+        return ConstructorProof.OnlyStores(constructor, members);
+    }
+
+    /// <summary>Whether a contract has each member of the state, and no setter beside them.</summary>
+    private static bool CarriesState(JsonTypeInfo info, ValueLayout layout, Treatment treatment)
+    {
+        if (layout is { IsEquatable: true, State: [] })
+        {
+            return false; // its fields cannot be seen
         }
 
         var carriers = Array.ConvertAll(layout.State, member => info.Properties.FirstOrDefault(property => Carries(property, member, treatment)));
-        var others = info.Properties.Where(property => !carriers.Contains(property) && property.Order != StoredContracts.OrderOfOtherName);
-        return !carriers.Contains(null) && others.All(static property => property.Get is null || property.Set is null);
-    }
-
-    /// <summary>Whether a reader's call of the constructor can fail: it has a parameter without a member, or it refuses defaults.</summary>
-    private static bool HasChecksOrUnknownArguments(JsonTypeInfo info)
-    {
-        if (info.ConstructorAttributeProvider is not ConstructorInfo constructor || constructor.GetParameters() is not [_, ..] parameters)
-        {
-            return false;
-        }
-
-        var known = info.Properties.Count(static property => property.AssociatedParameter is { IsMemberInitializer: false });
-        return known < parameters.Length || ConstructorTrial.RefusesDefaults(constructor);
+        var others = info.Properties.Except(carriers).Where(static property => property!.Order != StoredContracts.OrderOfOtherName);
+        return !carriers.Contains(null) && !others.Any(static property => property is { Get: not null, Set: not null });
     }
 
     private static bool Carries(JsonPropertyInfo property, ValueMember member, Treatment treatment)
     {
-        var isOfMember = member.IsDirect && property.AttributeProvider is MemberInfo info && info.HasSameMetadataDefinitionAs(member.Info);
-        var isWritten = property is { Get: not null, CustomConverter: null, Options.DefaultIgnoreCondition: JsonIgnoreCondition.Never }
-            && (property.ShouldSerialize is null || PayloadContracts.OmitsDefault(property, property.DeclaringType));
+        if (!member.IsDirect || (property.AttributeProvider as MemberInfo)?.HasSameMetadataDefinitionAs(member.Info) != true)
+        {
+            return false;
+        }
+
         var isRead = treatment == Treatment.ByContract
             ? PayloadContracts.IsRead(property)
             : member.Info is PropertyInfo { CanWrite: true } or FieldInfo { IsInitOnly: false };
-        return isOfMember && isWritten && isRead;
+        return isRead && IsWrittenAsItIs(property);
     }
+
+    private static bool IsWrittenAsItIs(JsonPropertyInfo property) => property switch
+    {
+        not { Get: not null, CustomConverter: null, Options.DefaultIgnoreCondition: JsonIgnoreCondition.Never } => false,
+        { ShouldSerialize: null } => true,
+        _ => PayloadContracts.OmitsDefault(property, property.DeclaringType),
+    };
 
     private static bool HasOnlyItems(object collection, Type declared) =>
         ValueLayout.Of(collection.GetType()).Members is [] && !Comparers.IsMoreThanItems(collection, declared);
 
-    private static ConstructorTrial? TrialOf(JsonTypeInfo info, bool skipsScalars)
+    private bool IsSimpleCollection(JsonTypeInfo info, ValueLayout layout)
     {
-        var parameters = info.Properties.Where(static property => property.AssociatedParameter is { IsMemberInitializer: false })
-            .OrderBy(static property => property.AssociatedParameter!.Position).ToList();
-        var getters = parameters.ConvertAll(static property => property.Get ?? (static _ => null));
-        var untried = getters.Where((_, index) => !(skipsScalars && ObjectProperty.IsScalar(parameters[index]))).ToArray();
-        return untried is [] ? null : new(info.ConstructorAttributeProvider as ConstructorInfo, [.. getters], untried);
+        if (!layout.IsCollection || info.Kind == JsonTypeInfoKind.None)
+        {
+            return false;
+        }
+
+        if (!UserCode.IsLibrary(layout.Type) && !layout.Type.IsArray)
+        {
+            return false;
+        }
+
+        // A reader would run the Equals of another key.
+        var hasSimpleKeys = layout.Key is not { } key || IsScalar(key);
+        return hasSimpleKeys && layout.Type.Name != typeof(ArraySegment<>).Name;
     }
 
-    private bool IsScalar(Type type) => codec.TreatmentOf(Nullable.GetUnderlyingType(type) ?? type) == Treatment.Scalar;
+    private bool IsScalar(Type type) => codec.TreatmentOf(ValueLayout.WithoutNullable(type)) == Treatment.Scalar;
 
     private ValueMember[] OpenMembersOf(ValueLayout layout) => Array.FindAll(layout.State, member => !IsScalar(member.Type));
 }

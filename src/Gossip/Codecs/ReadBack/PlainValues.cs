@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
 
@@ -16,14 +15,12 @@ internal sealed record PlainShape(ValueLayout Layout)
     /// <summary>Whether each value that was written has exactly this type.</summary>
     public bool IsFinal { get; init; }
 
-    public ConstructorTrial? Constructor { get; init; }
-
-    public bool IsProven => Open is [] && IsFinal && Constructor is null or { HasPassed: true };
+    public bool IsProven => this is { Open: [], IsFinal: true };
 }
 
 /// <summary>
-/// Recognizes the values that need no reading back: numbers, texts and times, objects whose whole state is in members that are written and read without any
-/// code of the application, and the collections of .NET with such items. Thread-safe.
+/// Recognizes the values that need no reading back, because no code of the application would see them: numbers, texts and times, objects whose constructor
+/// and setters only store what they get, and the collections of .NET with such items and simple keys. Thread-safe.
 /// </summary>
 /// <param name="examine">Gets the shape of a type that is not nullable.</param>
 internal sealed class PlainValues(Func<Type, PlainShape> examine)
@@ -38,7 +35,7 @@ internal sealed class PlainValues(Func<Type, PlainShape> examine)
         try
         {
             var shape = ShapeOf(declared);
-            return shape.IsProven || value is null || HasPlainParts(value, shape, depth: 0);
+            return shape.IsProven || HasPlainParts(value, shape, depth: 0);
         }
         catch (Exception e) when (e is TargetInvocationException or InvalidOperationException or NotSupportedException or PayloadException)
         {
@@ -46,26 +43,20 @@ internal sealed class PlainValues(Func<Type, PlainShape> examine)
         }
     }
 
-    private bool HasPlainParts(object value, PlainShape declared, int depth)
+    private bool HasPlainParts(object? value, PlainShape declared, int depth) => declared switch
     {
-        if (depth > MaxDepth)
-        {
-            return false;
-        }
+        _ when value is null => true,
+        _ when depth > MaxDepth => false,
+        { HasOnlyItems: { } hasOnlyItems } => hasOnlyItems(value) && HasPlainItems(value, ShapeOf(declared.Layout.Element), depth + 1),
+        { Open: { } open } => value.GetType() == declared.Layout.Type && HasPlainMembers(value, open, depth + 1),
+        _ => false,
+    };
 
-        if (declared.HasOnlyItems is { } hasOnlyItems)
+    private bool HasPlainMembers(object value, ValueMember[] members, int depth)
+    {
+        foreach (var member in members)
         {
-            return hasOnlyItems(value) && HasPlainItems((IEnumerable)value, ShapeOf(declared.Layout.Element), depth + 1);
-        }
-
-        if (declared.Open is null || value.GetType() != declared.Layout.Type || declared.Constructor?.KeepsArguments(value) == false)
-        {
-            return false;
-        }
-
-        foreach (var member in declared.Open)
-        {
-            if (ShapeOf(member.Type) is { IsProven: false } shape && member.Get(value) is { } part && !HasPlainParts(part, shape, depth + 1))
+            if (ShapeOf(member.Type) is { IsProven: false } shape && !HasPlainParts(member.Get(value), shape, depth))
             {
                 return false;
             }
@@ -74,16 +65,16 @@ internal sealed class PlainValues(Func<Type, PlainShape> examine)
         return true;
     }
 
-    private bool HasPlainItems(IEnumerable items, PlainShape element, int depth)
+    private bool HasPlainItems(object collection, PlainShape element, int depth)
     {
         if (element.IsProven)
         {
             return true;
         }
 
-        foreach (var item in ValueLayout.ItemsOf(items))
+        foreach (var item in ValueLayout.ItemsOf(collection))
         {
-            if (item is not null && !HasPlainParts(item, element, depth))
+            if (!HasPlainParts(item, element, depth))
             {
                 return false;
             }
@@ -92,5 +83,5 @@ internal sealed class PlainValues(Func<Type, PlainShape> examine)
         return true;
     }
 
-    private PlainShape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, examine) => examine(Nullable.GetUnderlyingType(type) ?? type), examine);
+    private PlainShape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, examine) => examine(ValueLayout.WithoutNullable(type)), examine);
 }

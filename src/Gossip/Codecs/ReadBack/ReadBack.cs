@@ -12,8 +12,7 @@ internal sealed class ReadBack(CodecContracts contracts)
     public static void Encode<T>(IContractCodec codec, IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, FormOptions options = FormOptions.Chosen)
     {
         using var buffer = PayloadBuffer.Rent();
-        codec.Write(buffer, value, contract, options);
-        if (codec.ContractsOf(contract).ReadBack.FindObstacle(value, buffer.Written, options) is { } obstacle)
+        if (Write(new NamedValue<T>(codec, value, contract, options), buffer) is { } obstacle)
         {
             throw obstacle;
         }
@@ -21,47 +20,63 @@ internal sealed class ReadBack(CodecContracts contracts)
         output.Write(buffer.Written.Span);
     }
 
-    /// <summary>Runs a reader and compares its result. Both run code of the application, which may throw anything.</summary>
-    public static PayloadException? FindObstacle(object? value, Type type, Func<object?> read, CopyComparison comparison, Func<Difference, string> describe)
+    /// <summary>Writes a value, and says why it must not stay as it was written. Returns null if it may.</summary>
+    /// <param name="value">The value.</param>
+    /// <param name="buffer">An empty buffer.</param>
+    /// <param name="harmless">For the store, the types whose converters hide nothing. Null for a message, which may reveal what a storage hides.</param>
+    public static PayloadException? Write<T>(NamedValue<T> value, PayloadBuffer buffer, IReadOnlySet<Type>? harmless = null)
     {
-        try
-        {
-            return comparison.Compare(value, read(), type) is { } difference ? new(describe(difference)) : null;
-        }
-        catch (Exception e)
-        {
-            var cause =
-                e.InnerException is { } inner && !e.Message.Contains(inner.Message, StringComparison.Ordinal) ? $"{e.Message} {inner.Message}" : e.Message;
-            return new($"This value of {TypeNames.InSource(type)} could not be read back: {cause}", e);
-        }
+        var readBack = value.Codec.ContractsOf(value.Contract).ReadBack;
+        value.WriteTo(buffer);
+        return readBack.FindReadType(value.Value) is { } type && !readBack.IsProven(value.Value, type, buffer.Written.Span)
+            ? readBack.Read(value, type, buffer.Written, harmless)
+            : null;
     }
 
-    /// <summary>Says why a value must not stay as it was written, or returns null.</summary>
-    /// <param name="value">The value.</param>
-    /// <param name="written">Its bytes.</param>
-    /// <param name="options">What it was written for.</param>
-    /// <param name="harmless">For the store, the types whose converters hide nothing. Null for a message, which may reveal what a storage hides.</param>
-    public PayloadException? FindObstacle<T>(T value, ReadOnlyMemory<byte> written, FormOptions options, IReadOnlySet<Type>? harmless = null)
+    /// <summary>Two keys of a set may become one where the writer has replaced half a surrogate pair.</summary>
+    private bool IsProven<T>(T value, Type type, ReadOnlySpan<byte> written) => _plain.IsPlain(value, type) && !contracts.MayHaveChangedText(written);
+
+    private PayloadException? Read<T>(NamedValue<T> value, Type type, ReadOnlyMemory<byte> written, IReadOnlySet<Type>? harmless)
     {
-        // The reader of an object chooses the type, so the value's own one is the test, if there is any reader for that.
-        var type = typeof(T) == typeof(object) && value is not null ? value.GetType() : typeof(T);
-        if (value is null || (type != typeof(T) && contracts.CheckOf(type).Refusal is not null))
+        var rules = new ComparisonRules { IsConverted = IsConverted, IsLenient = value.Options.HasFlag(FormOptions.Chosen) };
+        var check = new CopyCheck(type, rules, bytes => contracts.Read(type, bytes, value.Options), value.ToBytes);
+        if (check.FindObstacle(value.Value, written, difference => Remedies.For(difference, type, contracts.CodecName)) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        return harmless is null ? null : Secrets.FindFirst(check.Layouts, layout => layout.Secrets.FindByName(harmless));
+    }
+
+    /// <summary>The reader of an object chooses the type, so the value's own one is the test. Returns null if there is no reader for that, or no value.</summary>
+    private Type? FindReadType<T>(T value)
+    {
+        if (value is null)
         {
             return null;
         }
 
-        return _plain.IsPlain(value, type) && !contracts.MayHaveChangedText(written.Span) ? null : Read(value, type, written, options, harmless);
+        if (typeof(T) != typeof(object))
+        {
+            return typeof(T);
+        }
+
+        return contracts.CheckOf(value.GetType()).Refusal is null ? value.GetType() : null;
     }
 
     /// <summary>A part that the codec cannot write has no converter.</summary>
     private bool IsConverted(Type type) => contracts.CheckOf(type).Refusal is null && contracts.TreatmentOf(type) == Treatment.Converted;
+}
 
-    private PayloadException? Read(object? value, Type type, ReadOnlyMemory<byte> written, FormOptions options, IReadOnlySet<Type>? harmless)
+/// <summary>A value, with all that a codec needs to write it by the names of its members.</summary>
+internal readonly record struct NamedValue<T>(IContractCodec Codec, T Value, JsonTypeInfo<T>? Contract, FormOptions Options)
+{
+    public void WriteTo(IBufferWriter<byte> output) => Codec.Write(output, Value, Contract, Options);
+
+    public ReadOnlyMemory<byte> ToBytes()
     {
-        var comparison = new CopyComparison(IsConverted, isLenient: options.HasFlag(FormOptions.Chosen));
-        var obstacle =
-            FindObstacle(value, type, () => contracts.Read(type, written, options), comparison, found => Remedies.For(found, type, contracts.CodecName));
-        var leak = harmless is null ? null : comparison.Layouts.Select(layout => layout.Secrets.FindByName(harmless)).OfType<string>().FirstOrDefault();
-        return obstacle ?? (leak is null ? null : new(leak));
+        var output = new ArrayBufferWriter<byte>();
+        WriteTo(output);
+        return output.WrittenMemory;
     }
 }

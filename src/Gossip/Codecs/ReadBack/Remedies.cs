@@ -10,18 +10,31 @@ internal static class Remedies
     /// <summary>Whether a type seems to be source code of the application. A package names its maker, and a project by default only itself.</summary>
     public static bool IsEditable(Type type)
     {
-        var maker = MakerOf(type.Assembly);
-        var isOwn = maker is null || maker == type.Assembly.GetName().Name || maker == MakerOf(Assembly.GetEntryAssembly());
-        return isOwn && !UserCode.IsLibrary(type) && !IsProtobuf(type);
+        if (UserCode.IsLibrary(type) || IsProtobuf(type))
+        {
+            return false;
+        }
+
+        string?[] ownMakers = [null, type.Assembly.GetName().Name, MakerOf(Assembly.GetEntryAssembly())];
+        return ownMakers.Contains(MakerOf(type.Assembly));
     }
+
+    /// <summary>Says how to leave out a hidden member. This advice comes first, because most of them are bookkeeping, such as a flag or a logger.</summary>
+    public static string ToExclude(ValueMember member) => member.Info switch
+    {
+        PropertyInfo => "If it may be lost, mark it with [field: NonSerialized].",
+        { Name: ['<', ..] } => "If it may be lost, assign it to a field with [NonSerialized].",
+        _ => "If it may be lost, mark it with [NonSerialized].",
+    };
 
     /// <summary>Adds remedies to a cause: an edit of the type if that is possible, and a registration if the type is not next to the written one.</summary>
     public static string For(Type type, Type? root, string cause, string? edit)
     {
+        var written = root ?? type;
         var (name, number) = root is null ? ("T", "number") : (TypeNames.InSource(root), NumberOf(root));
         var registration = type switch
         {
-            _ when IsProtobuf(root ?? type) => $"Call MessageTypes.RegisterProtobuf<{name}>({number}) of the package Orleans.Gossip.Protobuf.",
+            _ when IsProtobuf(written) => $"Call MessageTypes.RegisterProtobuf<{name}>({number}) of the package Orleans.Gossip.Protobuf.",
             { Namespace: "Microsoft.FSharp.Collections" } => $"Call MessageTypes.Register<{name}>({number}, JsonCodec.Default).",
             _ => $"Use another type, or give JsonSerializerOptions a TypeInfoResolver and a converter for {TypeNames.InSource(type)}, "
                 + $"and call MessageTypes.Register({number}, jsonOptions.GetTypeInfo<{name}>(), JsonCodec.Default).",
@@ -31,7 +44,7 @@ internal static class Remedies
             return $"{cause} {registration}";
         }
 
-        return type.Assembly == (root ?? type).Assembly ? $"{cause} {edit}" : $"{cause} {edit} {registration}";
+        return type.Assembly == written.Assembly ? $"{cause} {edit}" : $"{cause} {edit} {registration}";
     }
 
     public static string For(Difference difference, Type root, string codec)
@@ -42,16 +55,14 @@ internal static class Remedies
         return difference switch
         {
             { Member: { IsHidden: true, Info.Name: ['<', ..] } member } =>
-                For(member.Info.DeclaringType!, root, cause, "To keep it, make it a public property."),
-            { Member: { IsHidden: true } member } when !IsOwnCollection(member.Info.DeclaringType) => For(
-                member.Info.DeclaringType!, root, cause,
-                    "It is not public. To keep it, mark it with [JsonInclude]. If it may be lost, mark it with [JsonIgnore]."),
+                For(member.Info.DeclaringType!, root, cause, $"{ToExclude(member)} To keep it, make it a public property."),
+            { Member: { IsHidden: true } member } when !IsOwnCollection(member.Info.DeclaringType) =>
+                For(member.Info.DeclaringType!, root, cause, $"It is not public. {ToExclude(member)} To keep it, mark it with [JsonInclude]."),
             { Foreign: null, Change: Change.Untyped } => $"{cause} Declare it with its own type. {accept}",
             { Foreign: null, Change: Change.Comparer } => $"{cause} Make it a property whose initializer has that comparer, and use MessagePack. {accept}",
             { Foreign: null, Change: Change.Class, Written: { } written } when !ValueLayout.Of(written).IsCollection =>
                 $"{cause} List that class on its base, with [JsonDerivedType] or MessagePack's [Union].",
-            { Foreign: null or { Namespace: "System.Text.Json" or "System.Text.Json.Nodes" } } when codec == nameof(MessagePackCodec)
-                && difference.Path.Exists(static member => IsWrittenAsJson(member.Info.DeclaringType!)) =>
+            { Foreign: null or { Namespace: "System.Text.Json" or "System.Text.Json.Nodes" } } when IsJsonWithinMessagePack(difference, codec) =>
                 $"{cause} Let its converter keep it. If a long number was rounded, register {TypeNames.InSource(root)} with JsonCodec.Default.",
             { Foreign: null } when new[] { difference.Written, owner }.FirstOrDefault(IsOwnCollection) is { } collection => For(
                 collection, root, cause, "Only the items of a collection are written, so let a class have a collection of .NET as a property."),
@@ -62,9 +73,20 @@ internal static class Remedies
         };
     }
 
-    private static bool IsOwnCollection(Type? type) => type is not null && !UserCode.IsLibrary(type) && !type.IsArray && ValueLayout.Of(type).IsCollection;
+    private static bool IsOwnCollection(Type? type)
+    {
+        if (type is not { IsArray: false } || UserCode.IsLibrary(type))
+        {
+            return false;
+        }
+
+        return ValueLayout.IsCollectionType(type);
+    }
 
     private static string NumberOf(Type root) => $"MessageTypeNumber.FromName(\"{TypeNames.Of(root)}\")";
+
+    private static bool IsJsonWithinMessagePack(Difference difference, string codec) =>
+        codec == nameof(MessagePackCodec) && difference.Path.Exists(static member => IsWrittenAsJson(member.Info.DeclaringType!));
 
     private static bool IsWrittenAsJson(Type type) => type.IsAssignableTo(typeof(IUnion)) || MemberMarks.JsonConverter(type) is not null;
 

@@ -16,18 +16,31 @@ internal sealed class Secrets
         MemberInfo[] all =
             [layout.Type, .. layout.Type.GetMembers(BindingFlags.Instance | BindingFlags.Public).Where(static member => !MemberMarks.IsExcluded(member))];
         _type = layout.Type;
-        HasOnlyOtherConverter = all.Any(static member => MemberMarks.MayHide(MemberMarks.OtherConverter(member)) && MemberMarks.JsonConverter(member) is null);
-        _hasConverter = HasOnlyOtherConverter || all.Any(static member => MemberMarks.MayHide(MemberMarks.JsonConverter(member)));
-        _withheldWithId = Array.Find(layout.Members, static member => member.HasId && MemberMarks.IsWithheld(member.Info));
+        HasOnlyOtherConverter = all.Where(static member => MemberMarks.JsonConverter(member) is null).Select(MemberMarks.OtherConverter).Any(MemberMarks.MayHide);
+        _hasConverter = HasOnlyOtherConverter || all.Select(MemberMarks.JsonConverter).Any(MemberMarks.MayHide);
+        _withheldWithId = layout.Members.Where(static member => member.HasId).FirstOrDefault(static member => MemberMarks.IsWithheld(member.Info));
     }
 
     /// <summary>Whether the type or a member has a converter of Newtonsoft.Json, and none of System.Text.Json.</summary>
     public bool HasOnlyOtherConverter { get; }
 
+    private string DeclareHarmless =>
+        $"So the store would have its plain text. If the converter hides nothing, call MessageTypes.DeclareConverterHarmless<{TypeNames.InSource(_type)}>().";
+
+    /// <summary>Gets the error for the first type that would reveal something, or null.</summary>
+    public static PayloadException? FindFirst(IEnumerable<ValueLayout> layouts, Func<ValueLayout, string?> find) =>
+        layouts.Select(find).OfType<string>().Select(static leak => new PayloadException(leak)).FirstOrDefault();
+
     /// <summary>Says what an entry would reveal that is written by name, or returns null.</summary>
-    public string? FindByName(IReadOnlySet<Type> harmless) => HasOnlyOtherConverter && !harmless.Contains(_type)
-        ? $"{_type.Name} has a converter of Newtonsoft.Json, which the store does not use. {DeclareHarmless} Otherwise add one of System.Text.Json."
-        : null;
+    public string? FindByName(IReadOnlySet<Type> harmless)
+    {
+        if (!HasOnlyOtherConverter || harmless.Contains(_type))
+        {
+            return null;
+        }
+
+        return $"{_type.Name} has a converter of Newtonsoft.Json, which the store does not use. {DeclareHarmless} Otherwise add one of System.Text.Json.";
+    }
 
     /// <summary>Says what an entry in Orleans' form would reveal, or returns null.</summary>
     /// <param name="harmless">The types whose converters hide nothing.</param>
@@ -39,11 +52,12 @@ internal sealed class Secrets
             return $"{_withheldWithId} is left out of grain storage, but has an [Id], so the store would have it. Remove the [Id], or add [JsonInclude].";
         }
 
-        return (_hasConverter || isConverted) && !harmless.Contains(_type)
-            ? $"{_type.Name} has a JSON converter, which Orleans' serializer does not use. {DeclareHarmless} Otherwise store that part under a key of its own."
-            : null;
-    }
+        var mayHide = _hasConverter || isConverted;
+        if (!mayHide || harmless.Contains(_type))
+        {
+            return null;
+        }
 
-    private string DeclareHarmless =>
-        $"So the store would have its plain text. If the converter hides nothing, call MessageTypes.DeclareConverterHarmless<{TypeNames.InSource(_type)}>().";
+        return $"{_type.Name} has a JSON converter, which Orleans' serializer does not use. {DeclareHarmless} Otherwise store that part under a key of its own.";
+    }
 }

@@ -11,15 +11,21 @@ internal sealed class ValueMember
 {
     private const string Id = "Orleans.IdAttribute";
 
-    public ValueMember(FieldInfo? field, PropertyInfo? property)
+    private readonly Type _owner;
+
+    /// <param name="owner">The class whose objects have it, which may have inherited it.</param>
+    /// <param name="field">The field.</param>
+    /// <param name="property">The property.</param>
+    public ValueMember(Type owner, FieldInfo? field, PropertyInfo? property)
     {
-        (Field, Property) = (field, property);
+        (_owner, Field, Property) = (owner, field, property);
         Type = field?.FieldType ?? property!.PropertyType;
-        IsHidden = field?.IsPublic != true && !(property is { GetMethod.IsPublic: true } && (property.CanWrite || IsAutomatic(property)));
-        Info = property is not null && (!IsHidden || IsAutomatic(property)) ? property : field!;
-        IsExcluded = MemberMarks.IsExcluded(field) || MemberMarks.IsExcluded(property);
-        HasId = MemberMarks.Has(field, Id) || MemberMarks.Has(property, Id) || (!IsNonSerialized && IsNumberedByOrleans(property));
+        IsHidden = field?.IsPublic != true && !CanRestore(property);
+        Info = FindInfo();
+        HasId = FindId();
+        IsExcluded = FindExclusion();
         HasConverter = (MemberMarks.JsonConverter(Info) ?? MemberMarks.OtherConverter(Info)) is not null;
+        IsDirect = !IsHidden && (Info is not PropertyInfo shown || IsAutomatic(shown));
     }
 
     public FieldInfo? Field { get; }
@@ -42,18 +48,27 @@ internal sealed class ValueMember
 
     public bool HasConverter { get; }
 
-    public bool LacksId => !HasId && !IsHidden && !IsExcluded;
+    /// <summary>Whether no code of the application runs when it is read or set.</summary>
+    public bool IsDirect { get; }
+
+    public bool LacksId => this is { HasId: false, IsHidden: false, IsExcluded: false };
+
+    public bool IsHiddenWithoutId => this is { HasId: false, IsHidden: true };
+
+    /// <summary>Whether a public property shows it as a collection.</summary>
+    public bool IsShownAsCollection => Property is { GetMethod.IsPublic: true } && ValueLayout.IsCollectionType(Property.PropertyType);
 
     public bool IsNonSerialized => MemberMarks.Has(Field, "System.NonSerializedAttribute");
 
-    /// <summary>Whether no code of the application runs when it is read or set.</summary>
-    public bool IsDirect => !IsHidden && (Info == Field || IsAutomatic(Property!));
+    public bool IsState => !IsExcluded && !BelongsToProcess(Type);
 
-    /// <summary>Events, locks and lazy caches belong to one process.</summary>
-    public bool IsState =>
-        !IsExcluded && !Type.IsAssignableTo(typeof(Delegate)) && !IsLock(Type) && !(IsHidden && Type.Name.StartsWith("Lazy`", StringComparison.Ordinal));
+    /// <inheritdoc cref="FieldAccessors.FillersOf"/>
+    public MethodInfo[] Fillers => field ??= FieldAccessors.FillersOf(Field!, _owner);
 
     public static bool IsLock(Type type) => type.Namespace == "System.Threading" && type != typeof(CancellationToken);
+
+    /// <summary>Whether a type is an event or a lock.</summary>
+    public static bool BelongsToProcess(Type type) => type.IsAssignableTo(typeof(Delegate)) || IsLock(type);
 
     public static bool IsAutomatic(PropertyInfo property) => Array.TrueForAll(property.GetAccessors(nonPublic: true), IsGenerated);
 
@@ -68,6 +83,13 @@ internal sealed class ValueMember
 
     private static bool IsGenerated(MethodInfo method) => method.IsDefined(typeof(CompilerGeneratedAttribute));
 
+    private static bool CanRestore(PropertyInfo? property) => property switch
+    {
+        { GetMethod.IsPublic: true, CanWrite: true } => true,
+        { GetMethod.IsPublic: true } => IsAutomatic(property),
+        _ => false,
+    };
+
     /// <summary>Orleans numbers the parameters of a record, and all public properties if an option says so.</summary>
     private static bool IsNumberedByOrleans(PropertyInfo? property)
     {
@@ -76,8 +98,48 @@ internal sealed class ValueMember
             return false;
         }
 
-        var deconstruct = Array.Find(property!.DeclaringType!.GetMethods(ValueLayout.Declared), static each => each.Name == "Deconstruct" && IsGenerated(each));
-        var isParameter = deconstruct?.GetParameters().Any(parameter => parameter.Name == property.Name) == true;
-        return options.Option("GenerateFieldIds") is int and not 0 || (isParameter && options.Option("IncludePrimaryConstructorParameters") is not false);
+        if (options.Option("GenerateFieldIds") is int and not 0)
+        {
+            return true;
+        }
+
+        var deconstructs = property!.DeclaringType!.GetMethods(ValueLayout.Declared).Where(static method => method.Name == "Deconstruct");
+        var isParameter = deconstructs.FirstOrDefault(IsGenerated)?.GetParameters().Any(parameter => parameter.Name == property.Name) == true;
+        return isParameter && options.Option("IncludePrimaryConstructorParameters") is not false;
+    }
+
+    private MemberInfo FindInfo()
+    {
+        if (Property is null)
+        {
+            return Field!;
+        }
+
+        return IsHidden && !IsAutomatic(Property) ? Field! : Property;
+    }
+
+    private bool FindId()
+    {
+        if (MemberMarks.Has(Field, Id) || MemberMarks.Has(Property, Id))
+        {
+            return true;
+        }
+
+        return !IsNonSerialized && IsNumberedByOrleans(Property);
+    }
+
+    private bool FindExclusion()
+    {
+        if (MemberMarks.IsExcluded(Field) || MemberMarks.IsExcluded(Property))
+        {
+            return true;
+        }
+
+        if (Field is null || !IsHiddenWithoutId)
+        {
+            return false;
+        }
+
+        return FieldAccessors.IsShownOnlyByIgnored(Field, Field.DeclaringType!.GetProperties(ValueLayout.Declared));
     }
 }

@@ -1,13 +1,15 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Gossip.Codecs;
 using Newtonsoft.Json;
 
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Writes the values that Newtonsoft.Json would change, in a form that its own reader returns equal.</summary>
-internal sealed class ExactWriter : JsonConverter
+internal sealed partial class ExactWriter : JsonConverter
 {
     private static readonly Type[] StackTypes = [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>)];
 
@@ -23,9 +25,11 @@ internal sealed class ExactWriter : JsonConverter
 
     public override bool CanRead => false;
 
-    public override bool CanConvert(Type objectType) =>
-        objectType == typeof(decimal) || objectType == typeof(decimal?)
-            || (objectType.IsGenericType && StackTypes.Contains(objectType.GetGenericTypeDefinition()));
+    /// <summary>The beginnings of the two forms of a time.</summary>
+    [GeneratedRegex(@"^(\d{4}-\d\d-\d\dT|/Date\()", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex TimeLike { get; }
+
+    public override bool CanConvert(Type objectType) => IsStack(objectType) || ValueLayout.WithoutNullable(objectType) == typeof(decimal);
 
     public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer)
     {
@@ -45,6 +49,17 @@ internal sealed class ExactWriter : JsonConverter
 
     public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer) => throw new NotSupportedException();
 
+    private static bool IsStack(Type type) => type.IsGenericType && StackTypes.Contains(type.GetGenericTypeDefinition());
+
+    /// <summary>JSON has one kind each of integer, fraction and text, and its reader takes some texts for times.</summary>
+    private static bool NeedsType([NotNullWhen(true)] object? value) => value switch
+    {
+        string text => TimeLike.IsMatch(text),
+        double number => !double.IsFinite(number),
+        int or uint or short or ushort or byte or sbyte or ulong or char or float or decimal or Enum => true,
+        _ => value is Guid or TimeSpan or DateTimeOffset or Uri,
+    };
+
     /// <summary>The reader pushes the items, so the top one comes last.</summary>
     private static void WriteStack(JsonWriter writer, object stack, JsonSerializer serializer)
     {
@@ -57,10 +72,10 @@ internal sealed class ExactWriter : JsonConverter
         writer.WriteEndArray();
     }
 
-    /// <summary>JSON has one kind each of integer, fraction and text. Another simple value gets its type, as Newtonsoft.Json gives it to bytes.</summary>
+    /// <summary>A simple value that would return as another type gets its own, as Newtonsoft.Json gives it to bytes.</summary>
     private static void WriteUntyped(JsonWriter writer, object? value, JsonSerializer serializer)
     {
-        if (value is not (int or uint or short or ushort or byte or sbyte or ulong or char or float or decimal or Guid or TimeSpan or Enum))
+        if (!NeedsType(value))
         {
             serializer.Serialize(writer, value, typeof(object));
             return;

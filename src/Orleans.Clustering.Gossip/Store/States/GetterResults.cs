@@ -17,12 +17,12 @@ internal static class GetterResults
             return false;
         }
 
-        var unstored = ValueLayout.Of(owner.GetType()).Members.Where(static member => member.IsHidden || member.IsExcluded);
+        var unstored = ValueLayout.Of(owner.GetType()).Members.Where(static member => member is { IsHidden: true } or { IsExcluded: true });
         var held = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var level = unstored.Select(member => member.Get(owner));
         for (var depth = 0; depth < MaxDepth; depth++)
         {
-            var found = level.OfType<object>().Where(each => each != owner && held.Add(each)).ToList();
+            var found = level.OfType<object>().Where(each => each != owner).Where(held.Add).ToList();
             level = found.SelectMany(PartsOf);
         }
 
@@ -41,7 +41,12 @@ internal static class GetterResults
         }
 
         var blank = Initializers.TryCreate(value.GetType());
-        return value is IEnumerable ? blank : blank ?? Initializers.Clone(value);
+        if (value is IEnumerable)
+        {
+            return blank;
+        }
+
+        return blank ?? ShallowCopy.Of(value);
     }
 
     /// <summary>Newtonsoft.Json cannot add to a queue or a stack.</summary>

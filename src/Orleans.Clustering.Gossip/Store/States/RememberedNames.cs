@@ -6,12 +6,16 @@ using Newtonsoft.Json.Serialization;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Composes the <c>$type</c> of each class once. Newtonsoft.Json would do so for each object, which is half of what a state's text allocates. A writer with
-/// this binder must leave the names as they are, with <see cref="TypeNameAssemblyFormatHandling.Full"/>.
+/// Composes and resolves the <c>$type</c> of each class once. Newtonsoft.Json would do so for each object, which is half of what a state's text allocates.
+/// A writer with this binder must leave the names as they are, with <see cref="TypeNameAssemblyFormatHandling.Full"/>.
 /// </summary>
 internal sealed partial class RememberedNames(ISerializationBinder inner, TypeNameAssemblyFormatHandling format) : ISerializationBinder
 {
+    /// <summary>Stored names can be spelled in endless ways.</summary>
+    private const int MaxTypes = 4096;
+
     private readonly ConcurrentDictionary<Type, string> _names = [];
+    private readonly ConcurrentDictionary<(string?, string), Type> _types = [];
 
     [GeneratedRegex(@", (Version|Culture|PublicKeyToken)=[^,\]]*", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex AssemblyDetails { get; }
@@ -22,7 +26,21 @@ internal sealed partial class RememberedNames(ISerializationBinder inner, TypeNa
         typeName = _names.GetOrAdd(serializedType, static (type, names) => names.Compose(type), this);
     }
 
-    public Type BindToType(string? assemblyName, string typeName) => inner.BindToType(assemblyName, typeName);
+    public Type BindToType(string? assemblyName, string typeName)
+    {
+        if (_types.TryGetValue((assemblyName, typeName), out var type))
+        {
+            return type;
+        }
+
+        type = inner.BindToType(assemblyName, typeName);
+        if (type is not null && _types.Count < MaxTypes)
+        {
+            _types[(assemblyName, typeName)] = type;
+        }
+
+        return type!;
+    }
 
     private string Compose(Type type)
     {

@@ -11,8 +11,7 @@ internal sealed class SequenceBinder(ISerializationBinder? silo) : ISerializatio
     public void BindToName(Type serializedType, out string? assemblyName, out string? typeName)
     {
         var layout = ValueLayout.Of(serializedType);
-        var isUnnamed = layout.IsCollection && (serializedType.Name.StartsWith('<') || serializedType is { Namespace: "System.Linq", IsVisible: false });
-        _inner.BindToName(isUnnamed ? typeof(List<>).MakeGenericType(layout.Element) : serializedType, out assemblyName, out typeName);
+        _inner.BindToName(layout.IsQuery ? typeof(List<>).MakeGenericType(layout.Element) : serializedType, out assemblyName, out typeName);
     }
 
     public Type BindToType(string? assemblyName, string typeName) => _inner.BindToType(assemblyName, typeName);

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Reflection;
 using Gossip.Codecs;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
@@ -19,7 +20,7 @@ internal sealed class StateShapes(StateContracts contracts, ISerializationBinder
     public PlainShape Examine(Type type)
     {
         var layout = ValueLayout.Of(type);
-        if (IsScalar(type) || type.Name == typeof(KeyValuePair<,>).Name)
+        if (layout.IsPair || IsScalar(type))
         {
             return new(layout) { Open = OpenMembersOf(layout), IsFinal = true };
         }
@@ -31,66 +32,106 @@ internal sealed class StateShapes(StateContracts contracts, ISerializationBinder
 
         return contracts.ResolveContract(type) switch
         {
-            JsonObjectContract contract when CarriesState(contract, layout) =>
-                new(layout) { Open = OpenMembersOf(layout), IsFinal = type.IsSealed, Constructor = TrialOf(contract) },
+            JsonObjectContract contract when RunsNoCode(contract, layout) && CarriesState(contract, layout) =>
+                new(layout) { Open = OpenMembersOf(layout), IsFinal = type.IsSealed },
             _ when IsSimpleCollection(type) => new(layout) { HasOnlyItems = collection => HasOnlyItems(collection, type) },
             _ => new(layout),
         };
     }
 
-    private static bool IsScalar(Type type) => (Nullable.GetUnderlyingType(type) ?? type) is var plain && (plain.IsEnum || ScalarTypes.Contains(plain));
+    private static bool IsScalar(Type type)
+    {
+        var plain = ValueLayout.WithoutNullable(type);
+        return plain.IsEnum || ScalarTypes.Contains(plain);
+    }
 
     private static ValueMember[] OpenMembersOf(ValueLayout layout) => Array.FindAll(layout.StateForGrains, static member => !IsScalar(member.Type));
 
-    private static bool IsSimpleCollection(Type type)
+    /// <summary>A reader would run the <c>Equals</c> of another key.</summary>
+    private static bool IsSimpleCollection(Type type) => type switch
     {
-        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
-        var isSimpleMap = definition == typeof(Dictionary<,>) && KeyTypes.Contains(type.GenericTypeArguments[0]);
-        return type.IsSZArray || definition == typeof(List<>) || definition == typeof(HashSet<>) || isSimpleMap;
-    }
+        { IsSZArray: true } => true,
+        { Namespace: not "System.Collections.Generic" } => false,
+        { Name: "List`1" } => true,
+        { Name: "HashSet`1", GenericTypeArguments: [var item] } => IsScalar(item),
+        { Name: "Dictionary`2", GenericTypeArguments: [var key, _] } => KeyTypes.Contains(key),
+        _ => false,
+    };
 
-    /// <summary>A reader takes a key that begins with a dollar sign for one of its own.</summary>
-    private static bool HasOnlyItems(object collection, Type declared) => collection.GetType() == declared && Comparers.OwnOf(collection) is null
-        && !(collection is IDictionary { Keys: IEnumerable<string> keys } && keys.Any(static key => key.StartsWith('$')));
-
-    /// <summary>Whether each member of the state is written and set as it is, and no other code of the application runs in a reader.</summary>
-    private static bool CarriesState(JsonObjectContract contract, ValueLayout layout)
+    private static bool HasOnlyItems(object collection, Type declared)
     {
-        var hasCode = contract is not { OnDeserializingCallbacks.Count: 0, OnDeserializedCallbacks.Count: 0, ExtensionDataGetter: null, OverrideCreator: null };
-        var properties = contract.Properties.Where(static property => !property.Ignored).ToList();
-        var carriers = Array.ConvertAll(layout.StateForGrains, member => properties.Find(property => Carries(property, member)));
-        var others = properties.Except(carriers).OfType<JsonProperty>();
-        var canBeCreated = contract.DefaultCreator is not null || contract.CreatorParameters.Count > 0;
-        return !hasCode && canBeCreated && !UserCode.IsLibrary(layout.Type) && contract.ItemRequired is null && !carriers.Contains(null)
-            && others.All(static property => !property.Writable && IsScalar(property.PropertyType!));
-    }
-
-    private static bool Carries(JsonProperty property, ValueMember member) =>
-        (member.IsDirect || member.Info == member.Field) && property.UnderlyingName == member.Info.Name && property.DeclaringType == member.Info.DeclaringType
-        && property is { Readable: true, Writable: true, Required: Required.Default, ValueProvider: MemberAccess { HasUnstoredParts: false } access }
-        && (property.DefaultValueHandling == DefaultValueHandling.Include || access.OmitsInitialDefault)
-        && property is { Converter: null, ItemConverter: null, ShouldSerialize: null, GetIsSpecified: null, TypeNameHandling: null, IsReference: null };
-
-    private static ConstructorTrial? TrialOf(JsonObjectContract contract)
-    {
-        if (contract.DefaultCreator is not null && !contract.DefaultCreatorNonPublic)
+        if (collection.GetType() != declared || Comparers.OwnOf(collection) is not null)
         {
-            return null;
+            return false;
         }
 
-        var properties = contract.CreatorParameters.Select(parameter => contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)).ToList();
-        var getters =
-            properties.ConvertAll<Func<object, object?>>(static property => value => property is null ? value : property.ValueProvider!.GetValue(value));
-        var constructor = !properties.Contains(null) && contract.UnderlyingType.GetConstructors() is [var only] ? only : null;
-        return getters is [] ? null : new(constructor, [.. getters], [.. getters]);
+        // A reader takes a key that begins with a dollar sign for one of its own.
+        return collection is not IDictionary { Keys: IEnumerable<string> keys } || !keys.Any(static key => key.StartsWith('$'));
     }
+
+    private static bool RunsNoCode(JsonObjectContract contract, ValueLayout layout)
+    {
+        if (contract is not { OnDeserializingCallbacks: [], OnDeserializedCallbacks: [], ExtensionDataGetter: null, OverrideCreator: null, ItemRequired: null })
+        {
+            return false;
+        }
+
+        return !UserCode.IsLibrary(layout.Type) && HasProvenConstructor(contract, layout);
+    }
+
+    /// <summary>Of a private constructor without parameters and a public one with some, the silo's settings choose. So each must be proven.</summary>
+    private static bool HasProvenConstructor(JsonObjectContract contract, ValueLayout layout)
+    {
+        if (layout.Type.GetConstructor(ValueLayout.Declared, []) is { } parameterless && !ConstructorProof.OnlyStores(parameterless, []))
+        {
+            return false;
+        }
+
+        if (contract is { DefaultCreator: not null, DefaultCreatorNonPublic: false } or { DefaultCreator: not null, CreatorParameters: [] })
+        {
+            return true;
+        }
+
+        var members = contract.CreatorParameters.Select(parameter => contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.UnderlyingName);
+        return layout.Type.GetConstructors() is [ConstructorInfo only] && ConstructorProof.OnlyStores(only, [.. members.Select(layout.Find)]);
+    }
+
+    /// <summary>Whether each member of the state is written and set as it is, and a reader skips each other property.</summary>
+    private static bool CarriesState(JsonObjectContract contract, ValueLayout layout)
+    {
+        var properties = contract.Properties.Where(static property => !property.Ignored).ToList();
+        var carriers = Array.ConvertAll(layout.StateForGrains, member => properties.Find(property => IsOf(property, member) && IsKeptAsItIs(property)));
+        return !carriers.Contains(null) && properties.Except(carriers).OfType<JsonProperty>().All(IsSkipped);
+    }
+
+    /// <summary>A reader calls the getter of a property that has a converter, or that is written as an object, as bytes are.</summary>
+    private static bool IsSkipped(JsonProperty property) =>
+        property is { Writable: false, Converter: null, PropertyType: { IsArray: false } type } && IsScalar(type);
+
+    private static bool IsOf(JsonProperty property, ValueMember member)
+    {
+        var hasNoAccessors = member is { IsDirect: true } or { Info: FieldInfo };
+        return hasNoAccessors && (property.UnderlyingName, property.DeclaringType) == (member.Info.Name, member.Info.DeclaringType);
+    }
+
+    private static bool IsKeptAsItIs(JsonProperty property) => property switch
+    {
+        not { Readable: true, Writable: true, Required: Required.Default, ValueProvider: MemberAccess { HasUnstoredParts: false } } => false,
+        not { Converter: null, ItemConverter: null, ShouldSerialize: null, GetIsSpecified: null, TypeNameHandling: null, IsReference: null } => false,
+        _ => property is { DefaultValueHandling: DefaultValueHandling.Include } or { ValueProvider: MemberAccess { OmitsInitialDefault: true } },
+    };
 
     /// <summary>Orleans reads only the types that it allows.</summary>
     private bool CanBeNamed(Type type)
     {
-        if (type.IsArray || type.IsConstructedGenericType)
+        if (type.IsArray)
         {
-            return CanBeNamed(type.GetElementType() ?? type.GetGenericTypeDefinition()) && Array.TrueForAll(type.GenericTypeArguments, CanBeNamed);
+            return CanBeNamed(type.GetElementType()!);
+        }
+
+        if (type.IsConstructedGenericType)
+        {
+            return type.GenericTypeArguments.Prepend(type.GetGenericTypeDefinition()).All(CanBeNamed);
         }
 
         try

@@ -45,7 +45,6 @@ public class MessageTypeRegistryTests
         Assert.Throws<PayloadException>(() => new MessagePayload(PayloadKind.Json, "{"u8.ToArray()).ReadJson());
         Assert.Throws<PayloadException>(() => new MessagePayload(PayloadKind.Json, "null"u8.ToArray()).ReadJson(TestJson.Default.Order));
         Assert.Throws<PayloadException>(() => new MessagePayload(PayloadKind.Json, "[1]"u8.ToArray()).ReadJson(TestJson.Default.Order));
-        Assert.Throws<PayloadException>(() => MessagePayload.FromText("\ud800"));
         Assert.Throws<PayloadException>(() => MessagePayload.FromJson(default));
     }
 

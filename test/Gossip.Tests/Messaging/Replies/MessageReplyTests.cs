@@ -42,6 +42,18 @@ public sealed class MessageReplyTests
     }
 
     [Fact]
+    public async Task Reply_of_a_derived_type_reaches_a_caller_that_expects_its_base()
+    {
+        var cluster = MessagingCluster.Of(2);
+        var (a, b) = (cluster.Nodes[0], cluster.Nodes[1]);
+        using var handler = b.Messages.HandleRequest<Order, Discounted>((_, _, _) => new(new Discounted("tea", 10)));
+
+        var reply = await cluster.Run(a.Messages.RequestAsync<Order, Tariff>(b.Id, new Order(1, "tea"), Token));
+
+        Assert.Equal(new Discounted("tea", 10), reply);
+    }
+
+    [Fact]
     public async Task Payload_of_a_raw_handler_is_checked_only_if_it_has_a_type()
     {
         var cluster = MessagingCluster.Of(2);
@@ -178,4 +190,8 @@ public sealed class MessageReplyTests
     [Fact]
     public void Payload_has_no_room_of_its_own_for_type_and_headers() =>
         Assert.Equal(Unsafe.SizeOf<ReadOnlyMemory<byte>>() + sizeof(long), Unsafe.SizeOf<MessagePayload>());
+
+    internal record Tariff(string Product);
+
+    internal sealed record Discounted(string Product, int Percent) : Tariff(Product);
 }

@@ -1,0 +1,81 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using Newtonsoft.Json;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Lends Newtonsoft.Json its buffers.</summary>
+internal sealed class CharPool : IArrayPool<char>
+{
+    public static CharPool Shared { get; } = new();
+
+    public char[] Rent(int minimumLength) => ArrayPool<char>.Shared.Rent(minimumLength);
+
+    public void Return(char[]? array) => ArrayPool<char>.Shared.Return(array!);
+}
+
+/// <summary>Collects text in a rented array.</summary>
+internal sealed class PooledTextWriter() : TextWriter(CultureInfo.InvariantCulture)
+{
+    private char[] _text = CharPool.Shared.Rent(4096);
+    private int _length;
+
+    public override Encoding Encoding => Encoding.Unicode;
+
+    public byte[] ToUtf8() => Encoding.UTF8.GetBytes(_text, 0, _length);
+
+    public override void Write(char value) => Write(new ReadOnlySpan<char>(in value));
+
+    public override void Write(string? value) => Write(value.AsSpan());
+
+    public override void Write(char[] buffer, int index, int count) => Write(buffer.AsSpan(index, count));
+
+    public override void Write(ReadOnlySpan<char> buffer)
+    {
+        if (_length + buffer.Length > _text.Length)
+        {
+            var larger = CharPool.Shared.Rent(2 * (_length + buffer.Length));
+            _text.AsSpan(0, _length).CopyTo(larger);
+            CharPool.Shared.Return(_text);
+            _text = larger;
+        }
+
+        buffer.CopyTo(_text.AsSpan(_length));
+        _length += buffer.Length;
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        CharPool.Shared.Return(Interlocked.Exchange(ref _text, []));
+        base.Dispose(disposing);
+    }
+}
+
+/// <summary>Decodes UTF-8 into a rented array.</summary>
+internal sealed class PooledTextReader : TextReader
+{
+    private readonly int _length;
+    private char[] _text;
+    private int _position;
+
+    public PooledTextReader(ReadOnlySpan<byte> utf8)
+    {
+        _text = CharPool.Shared.Rent(utf8.Length);
+        _length = Encoding.UTF8.GetChars(utf8, _text);
+    }
+
+    public override int Read(char[] buffer, int index, int count)
+    {
+        var taken = Math.Min(count, _length - _position);
+        Array.Copy(_text, _position, buffer, index, taken);
+        _position += taken;
+        return taken;
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        CharPool.Shared.Return(Interlocked.Exchange(ref _text, []));
+        base.Dispose(disposing);
+    }
+}
