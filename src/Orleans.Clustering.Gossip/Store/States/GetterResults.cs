@@ -49,6 +49,9 @@ internal static class GetterResults
         return blank ?? ShallowCopy.Of(value);
     }
 
+    public static bool IsQueueOrStack(object? value) =>
+        value is ICollection and not Array && !CanBeFilled(value) && value.GetType().GetMethod(nameof(IList.Clear), []) is not null;
+
     /// <summary>Newtonsoft.Json cannot add to a queue or a stack.</summary>
     private static bool CanBeFilled(object value) =>
         value is (not IEnumerable) or IList or IDictionary
