@@ -146,6 +146,12 @@ public sealed class HarmlessCheckTests(StateStorage storage) : IClassFixture<Sta
     public void Private_field_that_was_emptied_is_no_unset_cache(WriteWay way) =>
         Assert.Throws<PayloadException>(() => storage.Write(way, new Couponed().Redeem()));
 
+    [Theory]
+    [InlineData(WriteWay.EntryOfSilo)]
+    [InlineData(WriteWay.Message)]
+    public void Collection_without_an_id_must_return_if_a_property_of_any_name_shows_it(WriteWay way) =>
+        Assert.Contains("_rows", Assert.Throws<PayloadException>(() => storage.Write(way, new Journal().Add(5))).Message, StringComparison.Ordinal);
+
     private static Tree<string> Nest(string content, int depth) =>
         Enumerable.Range(0, depth).Aggregate(new Tree<string> { Content = content }, static (inner, _) => new() { Children = { ["sub"] = inner } });
 
@@ -203,6 +209,20 @@ public sealed class HarmlessCheckTests(StateStorage storage) : IClassFixture<Sta
         public T? Part { get; set; }
 
         public bool IsCounted => ++ByPage["home"] > 0;
+    }
+
+    [GenerateSerializer]
+    internal sealed class Journal
+    {
+        private readonly List<int> _rows = [];
+
+        public IReadOnlyList<int> Entries => _rows.AsReadOnly();
+
+        public Journal Add(int row)
+        {
+            _rows.Add(row);
+            return this;
+        }
     }
 
     internal sealed class Drawing

@@ -30,13 +30,14 @@ internal static class FieldAccessors
         return [.. serialized.OfType<MethodInfo>().Union(assigning).Where(CanBeInvoked)];
     }
 
-    private static bool CanBeInvoked(MethodInfo method) => method is { IsStatic: false, ReturnType.IsByRefLike: false } && method.GetParameters() is [];
-
-    private static bool Returns(MethodInfo getter, FieldInfo field)
+    /// <summary>Whether a getter only returns a field, or a read-only view of it.</summary>
+    public static bool Returns(MethodInfo getter, FieldInfo field)
     {
         var named = Instruction.AllOf(getter).FindAll(static step => step.Member is { Name: not nameof(List<>.AsReadOnly) });
         return named is [var only] && only.Names(field);
     }
+
+    private static bool CanBeInvoked(MethodInfo method) => method is { IsStatic: false, ReturnType.IsByRefLike: false } && method.GetParameters() is [];
 
     private static bool Assigns(MethodBase method, FieldInfo field, HashSet<MethodBase> visited)
     {

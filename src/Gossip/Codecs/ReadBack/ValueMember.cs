@@ -56,7 +56,9 @@ internal sealed class ValueMember
     public bool IsHiddenWithoutId => this is { HasId: false, IsHidden: true };
 
     /// <summary>Whether a public property shows it as a collection.</summary>
-    public bool IsShownAsCollection => Property is { GetMethod.IsPublic: true } && ValueLayout.IsCollectionType(Property.PropertyType);
+    public bool IsShownAsCollection => Info.DeclaringType!.GetProperties(ValueLayout.Declared)
+        .Where(static property => property.GetMethod?.IsPublic == true && ValueLayout.IsCollectionType(property.PropertyType))
+        .Any(property => property == Property || FieldAccessors.Returns(property.GetMethod!, Field!));
 
     public bool IsNonSerialized => MemberMarks.Has(Field, "System.NonSerializedAttribute");
 

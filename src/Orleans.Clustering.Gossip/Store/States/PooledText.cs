@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Gossip;
 using Newtonsoft.Json;
 
 namespace Orleans.Clustering.Gossip;
@@ -8,11 +9,20 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Lends Newtonsoft.Json its buffers.</summary>
 internal sealed class CharPool : IArrayPool<char>
 {
+    /// <summary>Twice the largest state. The pool would keep a larger array, which only a refused state needs.</summary>
+    private const int MaxKept = 2 * GossipStore.MaxValueSize;
+
     public static CharPool Shared { get; } = new();
 
     public char[] Rent(int minimumLength) => ArrayPool<char>.Shared.Rent(minimumLength);
 
-    public void Return(char[]? array) => ArrayPool<char>.Shared.Return(array!);
+    public void Return(char[]? array)
+    {
+        if (array is { Length: <= MaxKept })
+        {
+            ArrayPool<char>.Shared.Return(array);
+        }
+    }
 }
 
 /// <summary>Collects text in a rented array.</summary>
