@@ -58,7 +58,9 @@ public static class GossipDataProtectionBuilderExtensions
     private static void AddRepository(IServiceCollection services)
     {
         services.AddSingleton(static provider => new StoredKeys(
-            provider.GetRequiredService<IGossipStore>(), provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName, Logger(provider)));
+            provider.GetRequiredService<GossipStore>().Unrestricted,
+            provider.GetRequiredService<IOptions<GossipOptions>>().Value.ApplicationName,
+            Logger(provider)));
         services.AddSingleton(static provider =>
             new StoreRepository(provider.GetRequiredService<StoredKeys>(), provider.GetRequiredService<GossipNode>(), Logger(provider)));
         services.AddOptions<KeyManagementOptions>().Configure<StoreRepository, IServiceProvider>(static (options, repository, provider) =>

@@ -164,7 +164,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
 
     private async Task WatchClassesAsync(CancellationToken stop)
     {
-        await foreach (var _ in _node.Store.WatchAsync(ClassRecord.PrefixOf(_provider), cancellationToken: stop).ConfigureAwait(false))
+        await foreach (var _ in _node.Store.Unrestricted.WatchAsync(ClassRecord.PrefixOf(_provider), cancellationToken: stop).ConfigureAwait(false))
         {
             await _directory.Classes!.CatchUpAsync(long.MaxValue).ConfigureAwait(false);
         }

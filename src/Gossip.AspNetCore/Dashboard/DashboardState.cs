@@ -128,13 +128,19 @@ internal sealed record DashboardTable(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
         [.. status.Voters.Select(voter =>
             new DashboardVoter(
-                DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable))],
+                DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable)
+            {
+                SecondsBehind = (long)voter.BehindFor.TotalSeconds,
+            })],
         status.StoreUsage,
         status.IsFounded,
         status.Coordination is { } locks ? Of(locks with { StoreUsage = null }) : null);
 }
 
-internal sealed record DashboardVoter(string Id, string Name, string? Address, string State, bool? IsDurable);
+internal sealed record DashboardVoter(string Id, string Name, string? Address, string State, bool? IsDurable)
+{
+    public long SecondsBehind { get; init; }
+}
 
 internal sealed record DashboardLock(string Name, string Id, string Holder, string Address, long Token, bool IsShared)
 {

@@ -101,6 +101,7 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
             }
 
             configure(options);
+            OwnAddress.ReachSeeds(options);
         }
     }
 
@@ -115,11 +116,15 @@ internal sealed class NodeKeeper(NodeSettings settings, ParseResult parsed, Text
     /// <exception cref="OptionsValidationException">A value is wrong.</exception>
     public GossipOptions ReadApplicationOptions() => ReadOptions(options =>
     {
-        // Remote seeds demand a BindAddress. But --seed is only for the tool, and a silo gets its address from Orleans. The client checks these seeds.
-        var needsNoAddress = OverridesSeeds || LocalSilo is not null;
-        if (needsNoAddress && options is { BindAddress: null, WebOnly: false, Client: false })
+        // Remote seeds demand a BindAddress. But a client needs none, only its code says that it is one, and a silo gets its address from Orleans.
+        if (options is not { BindAddress: null, WebOnly: false, Client: false })
         {
-            options.Seeds.Clear();
+            return;
+        }
+
+        if (OverridesSeeds || LocalSilo is not null || OwnAddress.HasRemoteSeed(options))
+        {
+            options.Seeds.Clear(); // the tool's own client checks them
             options.SeedsListAllNodes = false;
         }
     });

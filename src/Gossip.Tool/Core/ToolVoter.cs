@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 
 namespace Gossip.Tool;
 
@@ -26,7 +25,7 @@ internal static class ToolVoter
                 options.Seeds.Add(MemberHelpers.Address(found));
             }
 
-            if (LeavesAddressOpen(options) && FindOwnAddress(found.Address) is { } own)
+            if (LeavesAddressOpen(options) && OwnAddress.Towards(found.Address) is { } own)
             {
                 options.BindAddress = new IPEndPoint(own, 0).ToString();
             }
@@ -51,24 +50,4 @@ internal static class ToolVoter
     /// <summary>Whether the node would take loopback or its first network interface, neither of which the members need reach.</summary>
     private static bool LeavesAddressOpen(GossipOptions options) => options.BindAddress == NodeSettings.DefaultBindAddress
         || options is { BindAddress: "0.0.0.0:0" or "[::]:0", AdvertiseAddress: null, AdvertiseNetwork: null };
-
-    /// <summary>Gets the address from which this machine reaches a member beyond loopback. Connecting a UDP socket sends nothing.</summary>
-    private static IPAddress? FindOwnAddress(IPEndPoint member)
-    {
-        if (member.Port == 0 || IPAddress.IsLoopback(member.Address))
-        {
-            return null;
-        }
-
-        try
-        {
-            using var socket = new Socket(member.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            socket.Connect(member);
-            return ((IPEndPoint)socket.LocalEndPoint!).Address;
-        }
-        catch (SocketException)
-        {
-            return null; // without a route, only the operator can choose a BindAddress
-        }
-    }
 }

@@ -82,6 +82,7 @@ internal static class RecoverVerb
         }
 
         Print(call, copies);
+        TellLags(call, status);
         call.Output.Hint(
             "The first copy of each is the latest. A node with zeros has no copy, and may keep running. "
             + "Make sure that the voters that are not listed are stopped, and stay stopped. Then add --yes to recover.");
@@ -92,6 +93,18 @@ internal static class RecoverVerb
             (await RetryAsync(call, () => recovery.SurveyAsync(call.Token)))
                 .Where(copy => copy.Node != node.Id || MemberHelpers.IsMember(node))
                 .Select(copy => new Copy(copy.Node, copy.Epoch, copy.Revision, copy.Ballot, copy.Digest, copy.Version, copy.Age, register)));
+    }
+
+    /// <summary>Says what the surviving copies lack, as far as their coordinator has announced it.</summary>
+    private static void TellLags(Call call, TableStatus status)
+    {
+        foreach (var (name, register) in new[] { ("table", status), ("store", status.Coordination) })
+        {
+            foreach (var voter in register?.Voters.Where(static voter => voter is { State: TableVoterState.Serving, LagText: not null }) ?? [])
+            {
+                call.Output.Hint($"The {name}: {voter.LagText} If it is the latest copy, the recovery loses them.");
+            }
+        }
     }
 
     private static void Print(Call call, List<Copy> copies) =>
@@ -129,6 +142,7 @@ internal static class RecoverVerb
             await OpenLockStoreAsync(call, node);
         }
 
+        var before = await node.GetTableStatusAsync(call.Token);
         TableSuccession? table, lockStore;
         string? failure = null;
         try
@@ -158,6 +172,7 @@ internal static class RecoverVerb
                 lockStore is null ? null : $"The locks and the store were recovered as {lockStore.Successor}.",
             }.OfType<string>());
 
+        TellLags(call, before);
         var errors = await ToolVoter.HandOverAsync(call, node, isLocksOnly);
         if ((errors.Table ?? (failure is null ? errors.LockStore : null)) is { } error)
         {

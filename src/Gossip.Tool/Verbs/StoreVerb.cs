@@ -28,7 +28,7 @@ internal static class StoreVerb
 
         async Task<int> RunAsync(Call call)
         {
-            if (await (await call.JoinForTableAsync()).Store.GetAsync(call.Get(key), call.Token) is not { } entry)
+            if (await (await call.JoinForTableAsync()).Store.Unrestricted.GetAsync(call.Get(key), call.Token) is not { } entry)
             {
                 throw new ToolException(ExitCode.Failed, $"The store has no key '{call.Get(key)}'.");
             }
@@ -72,7 +72,7 @@ internal static class StoreVerb
             }
 
             var options = new SetOptions { IfVersion = call.Get(version), IfAbsent = call.Get(absent), TimeToLive = call.Get(timeToLive) };
-            var entry = await (await call.JoinForTableAsync()).Store.SetAsync(call.Get(key), value, options, call.Token)
+            var entry = await (await call.JoinForTableAsync()).Store.Unrestricted.SetAsync(call.Get(key), value, options, call.Token)
                 ?? throw new ToolException(ExitCode.Failed, $"The condition was not met, so '{call.Get(key)}' was not changed.");
             call.Output.Line(Entry.Of(entry), string.Create(CultureInfo.InvariantCulture, $"version {entry.Version}"));
             return ExitCode.Success;
@@ -98,14 +98,14 @@ internal static class StoreVerb
 
     private static async Task<int> DeleteKeyAsync(Call call, string key)
     {
-        var isDeleted = await (await call.JoinForTableAsync()).Store.DeleteAsync(key, cancellationToken: call.Token);
+        var isDeleted = await (await call.JoinForTableAsync()).Store.Unrestricted.DeleteAsync(key, cancellationToken: call.Token);
         call.Output.Line(new KeyDeleted(key, isDeleted), isDeleted ? "deleted" : "no such key");
         return isDeleted ? ExitCode.Success : ExitCode.Failed;
     }
 
     private static async Task<int> DeletePrefixAsync(Call call, string prefix)
     {
-        var store = (await call.JoinForTableAsync()).Store;
+        var store = (await call.JoinForTableAsync()).Store.Unrestricted;
         var keys = await store.EnumerateAsync(prefix, call.Token).Select(static entry => entry.Key).ToListAsync(call.Token);
         foreach (var part in keys.Chunk(StoreTransaction.MaxCount))
         {
@@ -128,7 +128,7 @@ internal static class StoreVerb
 
         async Task<int> RunAsync(Call call)
         {
-            var value = await (await call.JoinForTableAsync()).Store.IncrementAsync(call.Get(key), call.Get(amount), call.Token);
+            var value = await (await call.JoinForTableAsync()).Store.Unrestricted.IncrementAsync(call.Get(key), call.Get(amount), call.Token);
             call.Output.Line(new KeyIncremented(call.Get(key), value), value.ToString(CultureInfo.InvariantCulture));
             return ExitCode.Success;
         }
@@ -144,7 +144,7 @@ internal static class StoreVerb
 
         async Task<int> RunAsync(Call call)
         {
-            var store = (await call.JoinForTableAsync()).Store;
+            var store = (await call.JoinForTableAsync()).Store.Unrestricted;
             await call.Output.TableAsync(store.EnumerateAsync(call.Get(prefix), call.Token).Select(Entry.Of), Columns, call.Token);
             return ExitCode.Success;
         }
@@ -160,7 +160,7 @@ internal static class StoreVerb
 
         async Task<int> RunAsync(Call call)
         {
-            var store = (await call.JoinForTableAsync()).Store;
+            var store = (await call.JoinForTableAsync()).Store.Unrestricted;
             await foreach (var change in store.WatchAsync(call.Get(prefix), cancellationToken: call.RunUntilCancelled()))
             {
                 call.Output.Data(

@@ -99,6 +99,10 @@ internal sealed partial record AgreementNotice
     [Field(42, MaxCount = EarlierDeaths.MaxAnnounced)]
     public ImmutableArray<AcceptorId> GoneEarlier { get; init; } = [];
 
+    /// <summary>For the coordinator: the voters that stay behind.</summary>
+    [Field(46, MaxCount = Configuration.MaxAcceptors)]
+    public ImmutableArray<VoterLag> Lags { get; init; } = [];
+
     /// <summary>The number of times that the storage has been opened. If there are two copies of it, the one with the lower count is outdated.</summary>
     public long OpenCount { get; init; }
 

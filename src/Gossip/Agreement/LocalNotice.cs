@@ -45,7 +45,8 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
             BootstrapList: bootstrapper.ActiveVote.OwnIndex >= 0 ? bootstrapper.ActiveVote.List!.Id : Guid.Empty,
             LostStorageEpoch: context.HasLostVoterStorage && !context.IsDamaged ? context.Configuration!.Epoch : 0,
             GoneEarlier: bootstrapper.Loss.IsSuspected ? bootstrapper.Evidence.Earlier.Witnessed : [],
-            replicaObserver.Observations);
+            replicaObserver.Observations,
+            context.Proposer.Lags);
     }
 
     private AgreementNotice Create(Configuration? voters, in VariableFields fields) => new()
@@ -73,6 +74,7 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
         OpenCount = context.Setup.OpenCount,
         Generation = context.Setup.Self.Generation,
         ReplicaObservations = fields.Observations,
+        Lags = fields.Lags,
     };
 
     /// <summary>The fields, other than the voters, whose change needs a new notice. The arrays are compared by reference.</summary>
@@ -85,5 +87,6 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
         Guid BootstrapList,
         long LostStorageEpoch,
         ImmutableArray<AcceptorId> GoneEarlier,
-        ImmutableArray<ReplicaObservation> Observations);
+        ImmutableArray<ReplicaObservation> Observations,
+        ImmutableArray<VoterLag> Lags);
 }

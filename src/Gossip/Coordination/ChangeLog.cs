@@ -45,6 +45,24 @@ internal sealed class ChangeLog
     /// <summary>The changes since the last <see cref="Trim"/>, which moves those of a whole batch into the list in one step.</summary>
     private ImmutableStack<StoredChange> Added { get; init; } = [];
 
+    /// <summary>The changes before <see cref="StartVersion"/>, if the log begins there only because the version has jumped. It is not encoded.</summary>
+    private ChangeLog? BeforeJump { get; init; }
+
+    /// <summary>
+    /// Begins the log again at a higher version, because a position below that may be one of another register. A watcher that knows its register can still
+    /// resume, by <see cref="SinceAcrossJumps"/>.
+    /// </summary>
+    public ChangeLog JumpTo(long version, StoreEntries store)
+    {
+        var joined = BeforeJump is { } before ? new ChangeLog(before.StartVersion, before.All.AddRange(All), before.Bytes + Bytes) : this;
+        return new(version, [], 0, turnover: Turnover) { BeforeJump = joined.Trim(store) };
+    }
+
+    /// <summary>Like the overload with a prefix, for a version that is known to be of this register.</summary>
+    public IEnumerable<StoredChange>? SinceAcrossJumps(long version, string prefix, StoreEntries store) => BeforeJump is { } before && version < StartVersion
+        ? before.Since(version)?.Concat(All).Where(change => change.Key.StartsWith(prefix, StringComparison.Ordinal))
+        : Since(version, prefix, store);
+
     /// <summary>Gets the changes after a version, oldest first. Returns null if the log has dropped some of them.</summary>
     public IEnumerable<StoredChange>? Since(long version) => version < StartVersion ? null : After(version);
 
@@ -92,7 +110,7 @@ internal sealed class ChangeLog
         var size = SizeOf(change);
         var replacedSize = replaced?.Value.Length ?? 0;
         var bytes = Bytes + size + (replaced?.Version > StartVersion ? replacedSize : 0);
-        return new(StartVersion, _changes, bytes, _dropped, Turnover + size + replacedSize) { Added = Added.Push(change) };
+        return new(StartVersion, _changes, bytes, _dropped, Turnover + size + replacedSize) { Added = Added.Push(change), BeforeJump = BeforeJump };
     }
 
     /// <summary>Drops the oldest changes until the log is within its limits. <paramref name="store"/> has the entries whose values do not count.</summary>
@@ -113,7 +131,7 @@ internal sealed class ChangeLog
             dropped.Add(change.Key, change.Version);
         }
 
-        return new ChangeLog(startVersion, Without(count, added), bytes, dropped, Turnover);
+        return new ChangeLog(startVersion, Without(count, added), bytes, dropped, Turnover) { BeforeJump = count == 0 ? BeforeJump : null };
     }
 
     /// <summary>Gets the latest changes that fit in a state that is encoded whole, and has <paramref name="freeBytes"/> left.</summary>

@@ -20,15 +20,17 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
                 section,
                 configuration,
                 Interlocked.Exchange(ref _isLogged, true) ? static () => null : getLoggerFactory,
-                reader => MarkOtherKeys(reader, options));
+                reader => ReadOtherKeys(reader, options, configuration));
 
             // Picks up seeds that a configuration reload adds.
             options.SeedProviders.Add(new ConfigurationSeeds(section.GetSection(nameof(GossipOptions.Seeds)), configuration));
         }
     }
 
-    private static void MarkOtherKeys(OptionSection reader, GossipOptions options)
+    private static void ReadOtherKeys(OptionSection reader, GossipOptions options, IConfiguration configuration)
     {
+        var slips = WrongSeparators.Find(configuration);
+        reader.Failures.AddRange(slips.Select(static slip => $"{WrongSeparators.Describe(slip.Key, slip.Meant)} {UnknownKey.Cure}"));
         GossipConfiguration.WarnOfUnknownListenerKeys(reader);
         if (options.IsOfProvider)
         {

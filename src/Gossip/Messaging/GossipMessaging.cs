@@ -17,6 +17,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
 
     private readonly MessageTypeRegistry _types;
     private readonly OutboundCalls _calls;
+    private readonly FilteredCalls _filtered;
 
     internal GossipMessaging(INodeContext host, MessagingService service, MessageHostLink hostLink)
     {
@@ -24,6 +25,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
         Service = service;
         HostLink = hostLink;
         _calls = new OutboundCalls(Service, host);
+        _filtered = new FilteredCalls(_calls, host.Logger);
     }
 
     /// <summary>The connection to the node's <see cref="IMessageHost"/>. Not for applications.</summary>
@@ -53,14 +55,18 @@ public sealed partial class GossipMessaging : IGossipMessaging
     public ValueTask<SendResult> SendAsync<T>(Target target, T message, SendOptions? options = null, CancellationToken cancellationToken = default)
     {
         var (type, payload) = _types.Encode(message);
-        return _calls.SendCoreAsync(target, type, payload, options, cancellationToken);
+        return Service.Hosted.FindFilteringHost(type) is { } host
+            ? _filtered.SendAsync(FilteredMessage.Of(host, message, payload, _types), target, type, options, cancellationToken)
+            : _calls.SendCoreAsync(target, type, payload, options, cancellationToken);
     }
 
     /// <inheritdoc/>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public ValueTask<SendResult> SendAsync(
         Target target, int type, MessagePayload payload, SendOptions? options = null, CancellationToken cancellationToken = default) =>
-        _calls.SendCoreAsync(target, MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken);
+        Service.Hosted.FindFilteringHost(MessageTypeNumber.CheckedOrNamed(type)) is { } host
+            ? _filtered.SendAsync(FilteredMessage.Of(host, payload), target, type, options, cancellationToken)
+            : _calls.SendCoreAsync(target, type, payload, options, cancellationToken);
 
     /// <inheritdoc/>
     public Task<TReply> RequestAsync<TRequest, TReply>(
@@ -71,13 +77,18 @@ public sealed partial class GossipMessaging : IGossipMessaging
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<MessagePayload> RequestAsync(
         NodeId to, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        _calls.RequestCoreAsync(Target.Node(to), MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken);
+        RequestByNumberAsync(Target.Node(to), type, payload, options, cancellationToken);
 
     /// <inheritdoc/>
     public bool TryPost<T>(NodeId to, T message)
     {
         using var buffer = PayloadBuffer.Rent(_types.MessageLimit.Bytes);
         var (type, payload) = _types.Borrow(message, buffer);
+        if (Service.Hosted.FindFilteringHost(type) is { } host)
+        {
+            return _filtered.TryPost(FilteredMessage.Of(host, message, payload, _types), to, type);
+        }
+
         return _calls.TryPostDirect(to, type, payload) ?? _calls.PostViaSend(to, type, payload.Copy());
     }
 
@@ -92,8 +103,9 @@ public sealed partial class GossipMessaging : IGossipMessaging
     /// <exception cref="GossipStoppedException">The node is stopping.</exception>
     /// <exception cref="GossipStateException">The node has not started, or has left the cluster.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool TryPost(NodeId to, int type, MessagePayload payload) =>
-        _calls.TryPostDirect(to, MessageTypeNumber.CheckedOrNamed(type), payload) ?? _calls.PostViaSend(to, type, payload);
+    public bool TryPost(NodeId to, int type, MessagePayload payload) => Service.Hosted.FindFilteringHost(MessageTypeNumber.CheckedOrNamed(type)) is { } host
+        ? _filtered.TryPost(FilteredMessage.Of(host, payload), to, type)
+        : _calls.TryPost(to, type, payload);
 
     /// <inheritdoc/>
     [OverloadResolutionPriority(-1)] // a first argument of `default` is a NodeId
@@ -106,7 +118,7 @@ public sealed partial class GossipMessaging : IGossipMessaging
     [OverloadResolutionPriority(-1)]
     public async Task<MessagePayload> RequestAsync(
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default) =>
-        await _calls.RequestAnyAsync(target, MessageTypeNumber.CheckedOrNamed(type), payload, options, cancellationToken).ConfigureAwait(false);
+        await RequestByNumberAsync(target, type, payload, options, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<GatheredReply<TReply>> RequestEachAsync<TRequest, TReply>(
@@ -115,7 +127,10 @@ public sealed partial class GossipMessaging : IGossipMessaging
         ArgumentNullException.ThrowIfNull(target);
         var replies = new ReplyFormat<TReply>(_types);
         var (type, payload) = _types.Encode(request);
-        return _calls.GatherAsync<TReply>(target, type, payload, reply => replies.Decode(reply), replies.Announce(payload, options), cancellationToken);
+        options = replies.Announce(payload, options);
+        return Service.Hosted.FindFilteringHost(type) is { } host
+            ? _filtered.GatherAsync(FilteredMessage.Of(host, request, payload, _types), target, type, replies.Decoder, options, cancellationToken)
+            : _calls.GatherAsync(target, type, payload, replies.Decoder, options, cancellationToken);
     }
 
     /// <summary>
@@ -128,7 +143,9 @@ public sealed partial class GossipMessaging : IGossipMessaging
         Target target, int type, MessagePayload payload, RequestOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(target);
-        return _calls.GatherAsync(target, MessageTypeNumber.CheckedOrNamed(type), payload, static reply => reply, options, cancellationToken);
+        return Service.Hosted.FindFilteringHost(MessageTypeNumber.CheckedOrNamed(type)) is { } host
+            ? _filtered.GatherAsync(FilteredMessage.Of(host, payload), target, type, static reply => reply, options, cancellationToken)
+            : _calls.GatherAsync(target, type, payload, static reply => reply, options, cancellationToken);
     }
 
     /// <summary>
@@ -151,6 +168,17 @@ public sealed partial class GossipMessaging : IGossipMessaging
         var replies = new ReplyFormat<TReply>(_types);
         var (type, payload) = _types.Encode(request);
         options = replies.Announce(payload, options);
+        if (Service.Hosted.FindFilteringHost(type) is { } host)
+        {
+            var message = FilteredMessage.Of(host, request, payload, _types);
+            return await _filtered.RequestAsync(message, to, type, replies.Decoder, options, cancellationToken).ConfigureAwait(false);
+        }
+
         return replies.Decode(await _calls.RequestAnyAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
+
+    private Task<MessagePayload> RequestByNumberAsync(Target to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
+        Service.Hosted.FindFilteringHost(MessageTypeNumber.CheckedOrNamed(type)) is { } host
+            ? _filtered.RequestAsync(FilteredMessage.Of(host, payload), to, type, static reply => reply, options, cancellationToken)
+            : _calls.RequestAnyAsync(to, type, payload, options, cancellationToken);
 }

@@ -36,7 +36,7 @@ internal static class AnnouncedStatus
             var diagnosis = voter.Node == view.Local.Id ? new VoterDiagnosis(TableVoterState.Missing, "") : Diagnosis.DiagnosePeer(voter, peer, isNew);
             return (Voter: TableStatusReport.Describe(voter, peer, diagnosis.State), Diagnosis: diagnosis);
         }).ToList();
-        return new TableStatus
+        var status = new TableStatus
         {
             Incarnation = incarnation,
             Epoch = configuration?.Epoch ?? 0,
@@ -44,6 +44,7 @@ internal static class AnnouncedStatus
             KnownVersion = null,
             Diagnosis = Describe(diagnosed.ConvertAll(static each => each.Diagnosis), role.Name),
         };
+        return TableStatusReport.WithLags(status, configuration?.Acceptors ?? [], peers.Values, own: null);
 
         bool IsStillOpening(AcceptorId voter) =>
             peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && peer.Notice?.HistoryId.Incarnation != incarnation;

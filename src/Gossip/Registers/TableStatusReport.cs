@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Agreement;
 using Gossip.Primitives;
 
@@ -11,7 +12,7 @@ internal static class TableStatusReport
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
-        return new TableStatus
+        var status = new TableStatus
         {
             Incarnation = engine.Configuration is null ? Guid.Empty : engine.HistoryId.Incarnation,
             Epoch = engine.Configuration?.Epoch ?? 0,
@@ -24,6 +25,24 @@ internal static class TableStatusReport
             IsUnheardOf = IsUnheardOf(engine, setup),
             IsPreparing = engine.AwaitsCopy,
         };
+        return WithLags(status, acceptors, engine.Peers.Values, engine.Notice);
+    }
+
+    /// <summary>Adds what the coordinator has announced. Without a majority, the last word of a dead one counts, because a recovery would keep such a copy.</summary>
+    public static TableStatus WithLags(TableStatus status, ImmutableArray<AcceptorId> acceptors, IEnumerable<AgreementPeer> peers, AgreementNotice? own)
+    {
+        var notices = peers.Where(peer => peer.IsPresent || !status.HasQuorum).Select(static peer => peer.Notice).Append(own).ToList();
+        ImmutableArray<TableVoter> voters = [.. status.Voters.Zip(acceptors, (voter, id) => WithLag(voter, VoterLag.Find(id, status.Incarnation, notices)))];
+        if (voters.Select(static voter => voter.LagText).OfType<string>().ToList() is not [_, ..] lags)
+        {
+            return status;
+        }
+
+        var advice = status.HasQuorum ? "Check that node's network and disk, or write less." : "A recovery from it would lose them.";
+        return status with { Voters = voters, Diagnosis = $"{status.Diagnosis} {string.Join(' ', lags)} {advice}".TrimStart() };
+
+        static TableVoter WithLag(TableVoter voter, VoterLag? lag) =>
+            lag is { } found ? voter with { BehindFor = found.Time, MissingChanges = found.Changes } : voter;
     }
 
     /// <summary>Says why calls fail. To a node whose joins fail, the members look absent, so the reason for that comes first.</summary>

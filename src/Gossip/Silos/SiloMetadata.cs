@@ -25,6 +25,9 @@ internal static class SiloMetadata
     /// <summary>Exists if the silo guards Orleans' ports. It has one of the next two texts.</summary>
     public const string ConnectionsKey = "orleans.connections";
 
+    /// <summary>A silo with incoming grain call filters has this key, so that senders name their grain.</summary>
+    public const string FiltersKey = "orleans.filters";
+
     public const string Authenticated = "authenticated";
     public const string Encrypted = "encrypted";
 

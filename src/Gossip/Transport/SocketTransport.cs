@@ -203,9 +203,13 @@ internal sealed class SocketTransport : ITransport
 
     private bool AdmitsDatagram(NodeEndpoint sender) => _options.Admits?.Invoke(sender) != false && _options.Users?.AdmitsDatagram(sender) != false;
 
-    private bool IsAdmitted(Socket socket) => socket.RemoteEndPoint is IPEndPoint from
-        && _options.Admits?.Invoke(NodeEndpoint.From(from)) != false
-        && _options.Users?.AdmitsConnection(from, (IPEndPoint?)socket.LocalEndPoint) != false;
+    private bool IsAdmitted(Socket socket) => socket.RemoteEndPoint is IPEndPoint from && _options.Admits?.Invoke(NodeEndpoint.From(from)) != false;
+
+    private ILinkOpening OpeningOf(Socket socket)
+    {
+        var opening = _options.AcceptedLinkFactory(socket);
+        return _options.Users is { } users ? new UserCheck(socket, opening, users, _options.Scheduler) : opening;
+    }
 
     private async Task AcceptAsync(Socket listener)
     {
@@ -217,7 +221,7 @@ internal sealed class SocketTransport : ITransport
                 var socket = await WatchedSocket.AcceptAsync(listener, _stop.Token).ConfigureAwait(false);
                 if (IsAdmitted(socket))
                 {
-                    _ = Table.Accept(_options.AcceptedLinkFactory(socket));
+                    _ = Table.Accept(OpeningOf(socket));
                 }
                 else
                 {

@@ -29,6 +29,9 @@ internal abstract class ConnectionGuard(GuardSettings settings) : IConnectionMid
 
     protected UnprovenConnections Unproven { get; } = new(settings.Node, settings.Time);
 
+    /// <summary>Orleans' test clusters connect their silos and their own client without a port, so no other process can get in.</summary>
+    public static bool IsInMemory(ConnectionContext connection) => connection.GetType().Assembly.GetName().Name == ReplacedClusteringCheck.TestingHost;
+
     public Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next) => IsInMemory(context) ? next(context) : GuardAsync(context, next);
 
     /// <summary>Whether an exception says only that the connection has ended, or that the time is over.</summary>
@@ -45,7 +48,4 @@ internal abstract class ConnectionGuard(GuardSettings settings) : IConnectionMid
         using var end = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, connection.ConnectionClosed);
         return await shakeHands(end.Token).ConfigureAwait(false);
     }
-
-    /// <summary>Orleans' test clusters connect their silos and their own client without a port, so no other process can get in.</summary>
-    private static bool IsInMemory(ConnectionContext connection) => connection.GetType().Assembly.GetName().Name == ReplacedClusteringCheck.TestingHost;
 }

@@ -26,6 +26,10 @@ internal static class HandshakeFrames
         return frame[LengthSize..];
     }
 
+    /// <summary>Whether the next bytes are a handshake record of TLS. As a length they would exceed the limit.</summary>
+    public static async Task<bool> IsTlsAsync(PipeReader input, CancellationToken cancellationToken) =>
+        await PeekBytesAsync(input, LengthSize, cancellationToken).ConfigureAwait(false) is [22, 3, > 0, _];
+
     /// <summary>As <see cref="PeekAsync"/>, and takes the message out of the pipe.</summary>
     public static async Task<byte[]> ReadAsync(PipeReader input, CancellationToken cancellationToken)
     {

@@ -13,6 +13,7 @@ internal sealed partial class ListenerGuard(GuardSettings settings) : Connection
         + "of version 0.14 or later. To admit any process, set Gossip:GrainConnections to Open on the silos.";
 
     private const string WrongProof = "It has another key or ClusterId than this silo. Give both the same Gossip:EncryptionKeys and Orleans:ClusterId.";
+    private const string UnexpectedTls = "It speaks TLS, and this silo does not. Call UseTls on both sides, or on neither.";
     private const string NoOffer = "It has sent no request in time. If that is a health check, let it close its connection.";
 
     protected override async Task GuardAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -55,6 +56,11 @@ internal sealed partial class ListenerGuard(GuardSettings settings) : Connection
         var input = connection.Transport.Input;
         try
         {
+            if (await HandshakeFrames.IsTlsAsync(input, cancellationToken).ConfigureAwait(false))
+            {
+                return new Handshake.Refused(UnexpectedTls);
+            }
+
             if (KeyProof.IsOffer(await HandshakeFrames.PeekAsync(input, cancellationToken).ConfigureAwait(false)))
             {
                 return await DemandProofAsync(connection.Transport, cancellationToken).ConfigureAwait(false);

@@ -16,12 +16,13 @@ internal sealed class CallFilters(IServiceProvider services)
 
     private GateContext Gate => field ??= services.GetRequiredService<GateContext>();
 
-    public static void Register(IServiceCollection services) => services.AddSingleton<CallFilters>().AddSingleton<GateContext>();
+    public static void Register(IServiceCollection services) =>
+        services.AddSingleton<CallFilters>().AddSingleton<OutgoingFilters>().AddSingleton<GateContext>();
 
     public async ValueTask<object?> RunAsync(FilteredHandler handler, object? message, MessageContext context, CancellationToken cancellationToken)
     {
         FilterDepth.Enter();
-        var call = new GateCall(Gate, _filters.Value, new GateRequest(Gate, handler, context, cancellationToken) { Message = message });
+        var call = new GateCall(Gate, _filters.Value, new IncomingRequest(Gate, handler, context, cancellationToken) { Message = message });
         await call.Invoke().ConfigureAwait(false);
         return call.GetReply();
     }

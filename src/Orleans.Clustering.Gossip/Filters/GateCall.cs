@@ -6,10 +6,8 @@ using Orleans.Serialization.Invocation;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>The call that filters see for one message. It passes them in turn, and reports results and exceptions as a grain call does.</summary>
-internal sealed class GateCall(GateContext gate, IIncomingGrainCallFilter[] filters, GateRequest request) : IIncomingGrainCallContext
+internal sealed class GateCall(GateContext gate, IIncomingGrainCallFilter[] filters, IncomingRequest request) : IIncomingGrainCallContext
 {
-    private static readonly GrainInterfaceType GateInterface = GrainInterfaceType.Create("gossip.IMessageGateGrain");
-
     private int _stage;
 
     public IGrainContext TargetContext => gate;
@@ -20,12 +18,12 @@ internal sealed class GateCall(GateContext gate, IIncomingGrainCallFilter[] filt
 
     public object Grain => gate.GrainInstance;
 
-    /// <summary>The sending node counts as a client, so that a filter which trusts only grains checks each message.</summary>
-    public GrainId? SourceId => GrainId.Create(GrainTypePrefix.ClientGrainType, $"gossip-{request.Context.Sender.Id}");
+    /// <summary>The grain that has sent the message. Any other sender counts as a client, as it does for a grain call.</summary>
+    public GrainId? SourceId => request.Context.HostSender as GrainId? ?? GrainId.Create(GrainTypePrefix.ClientGrainType, $"gossip-{request.Context.Sender.Id}");
 
     public GrainId TargetId => gate.GrainId;
 
-    public GrainInterfaceType InterfaceType => GateInterface;
+    public GrainInterfaceType InterfaceType => GateContext.InterfaceType;
 
     public string InterfaceName => request.GetInterfaceName();
 

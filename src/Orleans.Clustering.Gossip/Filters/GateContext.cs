@@ -16,6 +16,11 @@ internal sealed class GateContext : IGrainContext, IWorkItemScheduler, IAsyncDis
         GrainInstance = new MessageGate(this);
     }
 
+    public static GrainInterfaceType InterfaceType { get; } = GrainInterfaceType.Create("gossip.IMessageGateGrain");
+
+    /// <summary>What an outgoing filter sees as the grain.</summary>
+    public IMessageGateGrain Reference => field ??= ActivationServices.GetRequiredService<IGrainFactory>().GetGrain<IMessageGateGrain>(GrainId);
+
     public GrainId GrainId { get; } = GrainId.Create(GrainType.Create("gossip.gate"), GrainIdKeyExtensions.CreateIntegerKey(0));
 
     public GrainReference GrainReference => field ??= (GrainReference)ActivationServices.GetRequiredService<IGrainFactory>().GetGrain(GrainId);

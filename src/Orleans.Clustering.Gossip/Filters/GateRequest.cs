@@ -1,43 +1,21 @@
 using System.Reflection;
-using Gossip;
 using Orleans.Serialization.Invocation;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>A message as a call of <see cref="IMessageGateGrain.AdmitAsync"/>, whose invocation runs the handler.</summary>
-internal sealed class GateRequest(GateContext gate, FilteredHandler handler, MessageContext context, CancellationToken cancellationToken) : RequestBase
+/// <summary>A message as a call of <see cref="IMessageGateGrain.AdmitAsync"/>.</summary>
+internal abstract class GateRequest(GateContext gate, string? topic, CancellationToken cancellationToken) : RequestBase
 {
     private static readonly MethodInfo Method = typeof(IMessageGateGrain).GetMethod(nameof(IMessageGateGrain.AdmitAsync))!;
 
-    public FilteredHandler Handler => handler;
-
-    public MessageContext Context => context;
-
-    public required object? Message { get; set; }
-
-    /// <summary>How the handler's last run has ended. Null until one has.</summary>
-    public Response? Outcome { get; private set; }
-
-    public override async ValueTask<Response> Invoke()
-    {
-        FilterDepth.LeaveForHandler();
-        try
-        {
-            var reply = await handler.InvokeAsync(Message, context, cancellationToken).ConfigureAwait(false);
-            return Outcome = reply is null ? Response.Completed : Response.FromResult(reply);
-        }
-        catch (Exception e)
-        {
-            return Outcome = Response.FromException(e);
-        }
-    }
+    public abstract object? Message { get; set; }
 
     public override int GetArgumentCount() => 2;
 
     public override object GetArgument(int index) => index switch
     {
         0 => Message!,
-        1 => context.Topic!,
+        1 => topic!,
         2 => cancellationToken, // a filter may count the parameters of the handler's own method
         _ => throw new ArgumentOutOfRangeException(nameof(index), index, "The arguments are the message and its topic."),
     };

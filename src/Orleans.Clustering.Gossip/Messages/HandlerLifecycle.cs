@@ -40,7 +40,16 @@ internal sealed partial class HandlerLifecycle(
     private Task OpenAsync(CancellationToken cancellationToken)
     {
         handlers.Open(node);
-        return AnnounceAsync(() => node.UpdateAsync(static update => update.Delete(SiloMetadata.PausedKey), cancellationToken));
+        return AnnounceAsync(() => node.UpdateAsync(Open, cancellationToken));
+
+        void Open(NodeUpdate update)
+        {
+            update.Delete(SiloMetadata.PausedKey);
+            if (handlers.HasFilters)
+            {
+                update.Set(SiloMetadata.FiltersKey, true);
+            }
+        }
     }
 
     private Task AnnounceStartAsync(CancellationToken cancellationToken) => options.Value.Metadata.ContainsKey(SiloMetadata.StartingKey)

@@ -25,6 +25,8 @@ internal sealed class ClassRecorder
     /// <summary>What the last successful run has acted on.</summary>
     private (object Stored, MajorMinorVersion Manifest, bool HasOldSilo)? _done;
 
+    private GossipStore Store => _node.Store.Unrestricted;
+
     public ClassRecorder(string provider, ImplicitClasses classes, IServiceProvider services)
     {
         _provider = provider;
@@ -61,7 +63,7 @@ internal sealed class ClassRecorder
         await WriteAsync(_own.Values.Except(recorded).Concat(ofOldSilos), cancellationToken).ConfigureAwait(false);
         foreach (var (key, version) in ListToDelete(manifest))
         {
-            await _node.Store.DeleteAsync(key, version, cancellationToken).ConfigureAwait(false);
+            await Store.DeleteAsync(key, version, cancellationToken).ConfigureAwait(false);
         }
 
         _done = seen;
@@ -76,7 +78,7 @@ internal sealed class ClassRecorder
         }
 
         var keys = _classes.Stored.Where(each => each.Value.Record.Class == grainClass).Select(static each => each.Key);
-        var deleted = await Task.WhenAll(keys.Select(key => _node.Store.DeleteAsync(key, ifVersion: null, cancellationToken))).ConfigureAwait(false);
+        var deleted = await Task.WhenAll(keys.Select(key => Store.DeleteAsync(key, ifVersion: null, cancellationToken))).ConfigureAwait(false);
         return deleted.Contains(true);
     }
 
@@ -93,7 +95,7 @@ internal sealed class ClassRecorder
     }
 
     private Task<StoreEntry?[]> WriteAsync(IEnumerable<ClassRecord> records, CancellationToken cancellationToken) => Task.WhenAll(
-        records.Select(record => _node.Store.SetAsync(record.KeyIn(_provider), MessagePayload.FromText(record.ToJson()), options: null, cancellationToken)));
+        records.Select(record => Store.SetAsync(record.KeyIn(_provider), MessagePayload.FromText(record.ToJson()), options: null, cancellationToken)));
 
     private IEnumerable<ClassRecord> ListOfOldSilos(ClusterManifest manifest)
     {

@@ -11,7 +11,7 @@ namespace Orleans.Streaming.Gossip;
 /// <summary>Knows the classes with implicit subscriptions: those of the running silos, and those that the store remembers. Thread-safe.</summary>
 internal sealed class ImplicitClasses(string provider, IServiceProvider services)
 {
-    private readonly GossipStore _store = services.GetRequiredService<GossipStore>();
+    private readonly GossipStore _store = services.GetRequiredService<GossipStore>().Unrestricted;
     private readonly GrainBindingsResolver _bindings = services.GetRequiredService<GrainBindingsResolver>();
     private readonly IStreamNamespacePredicateProvider[] _parsers = [.. services.GetServices<IStreamNamespacePredicateProvider>()];
     private readonly ConcurrentDictionary<string, IStreamNamespacePredicate?> _predicates = new(StringComparer.Ordinal);

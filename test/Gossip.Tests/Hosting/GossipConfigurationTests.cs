@@ -250,6 +250,39 @@ public sealed class GossipConfigurationTests
         Assert.Contains($"is not an option. Did you mean Gossip:{meant}?", Assert.Single(error.Failures), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Dashboard:Password")]
+    [InlineData("Dashboard:Token")]
+    [InlineData("Backup:Address")]
+    [InlineData("Backup:KeyFile")]
+    [InlineData("Metrics:Tags")]
+    [InlineData("Aws:Profile")]
+    public void Common_word_in_a_section_of_the_user_only_warns(string key)
+    {
+        using var log = new LogLines();
+
+        Read(Configuration((key, "1")), log);
+
+        Assert.Equal(1, log.Count("is not an option, and has no effect"));
+    }
+
+    [Theory]
+    [InlineData("Gossip_AllowedNetworks", "Gossip__AllowedNetworks")]
+    [InlineData("Gossip_AllowedNetworks:0", "Gossip__AllowedNetworks__0")]
+    [InlineData("GOSSIP_ALLOWED_NETWORKS_0", "Gossip__AllowedNetworks__0")]
+    [InlineData("Gossip.Table.DataDirectory", "Gossip__Table__DataDirectory")]
+    [InlineData("GOSSIP_SEEDS", null)]
+    [InlineData("GOSSIP_SERVICE_HOST", null)]
+    [InlineData("GOSSIP_PORT_11511_TCP", null)]
+    public void Variable_that_is_an_option_but_for_its_separators_fails_the_start(string variable, string? meant)
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new(variable, "10.0.0.0/8")]).Build();
+
+        var error = Record.Exception(() => Read(configuration, log: null));
+
+        Assert.Equal(meant, error?.Message.Split("Did you mean ")[1].Split(',')[0]);
+    }
+
     /// <summary>Such keys are of a later version, of the application, or of a silo that shares the configuration.</summary>
     [Theory]
     [InlineData("AllowRestarts")]

@@ -143,6 +143,26 @@ public sealed class OperatorRequestTests
     }
 
     [Fact]
+    public async Task Hand_over_of_a_client_is_answered_without_a_silent_member()
+    {
+        await using var cluster = await MemoryNodes.StartAsync(["a", "b", "c", "d"], static options => options.AllowUpdates = true, cancellationToken: Token);
+        var (client, leader) = (await AddClientAsync(cluster, "tool"), await AddClientAsync(cluster, "job"));
+        await LeadAsync(cluster, leader, "job", []);
+        var voters = (await cluster["a"].GetTableStatusAsync(Token)).Voters.Select(static voter => voter.Node);
+        var silent = cluster.Nodes.First(node => !node.Options.Client && !voters.Contains(node.Id));
+        silent.Messages.Use(static async (context, next, token) =>
+        {
+            await Task.Delay(Timeout.InfiniteTimeSpan, token);
+            return await next(context, token);
+        });
+        var start = client.Time.GetTimestamp();
+
+        await cluster.RunAsync(client.Locks.RequestHandOverAsync(Election, cancellationToken: Token), Token);
+
+        Assert.InRange(client.Time.GetElapsedTime(start), TimeSpan.Zero, TimeSpan.FromSeconds(2));
+    }
+
+    [Fact]
     public async Task Hand_over_is_refused_without_AllowUpdates_and_for_a_lock()
     {
         await using var cluster = await MemoryNodes.StartAsync(

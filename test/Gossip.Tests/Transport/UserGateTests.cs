@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Gossip.Tests.Node;
 using Gossip.Tests.Security;
 using Gossip.Transport;
@@ -8,11 +7,10 @@ using Xunit;
 
 namespace Gossip.Tests.Transport;
 
-/// <summary>A node without a key beside sockets of another user. Root can give a socket away, which spares these tests a second process.</summary>
+/// <summary>A node without a key beside sockets of another user.</summary>
 [Real]
 public sealed class UserGateTests
 {
-    private const uint OtherUser = 65534;
     private const string Refusal = "because it runs as the user 65534";
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -38,7 +36,7 @@ public sealed class UserGateTests
         using var log = new LogLines();
         await using var cluster = new LocalCluster();
         var node = await cluster.AddAsync(logs: log);
-        using var stranger = OpenAsOtherUser(type);
+        using var stranger = OtherUser.Open(type);
 
         await stranger.ConnectAsync(node.View.Local.Address, Token);
         await stranger.SendAsync(new byte[100], Token);
@@ -53,7 +51,7 @@ public sealed class UserGateTests
         using var log = new LogLines();
         await using var cluster = new LocalCluster();
         var node = await cluster.AddAsync(logs: log);
-        using var stranger = OpenAsOtherUser(SocketType.Stream);
+        using var stranger = OtherUser.Open(SocketType.Stream);
         stranger.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         stranger.Listen();
 
@@ -69,12 +67,12 @@ public sealed class UserGateTests
     public async Task Closed_socket_does_not_pass_for_one_of_root()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        using var stranger = OpenAsOtherUser(SocketType.Stream);
+        using var stranger = OtherUser.Open(SocketType.Stream);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
         await stranger.ConnectAsync(listener.LocalEndPoint!, Token);
         using var accepted = await listener.AcceptAsync(Token);
-        var gate = new UserGate(OtherUser, TimeProvider.System, new LogLines());
+        var gate = new UserGate(OtherUser.Id, TimeProvider.System, new LogLines());
         Assert.True(gate.AdmitsConnection((IPEndPoint)accepted.RemoteEndPoint!, (IPEndPoint)accepted.LocalEndPoint!));
 
         stranger.Dispose();
@@ -97,15 +95,4 @@ public sealed class UserGateTests
 
         Assert.Null(node.Gate.Users);
     }
-
-    private static Socket OpenAsOtherUser(SocketType type)
-    {
-        Skipping.Unless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "Only root on Linux can open a socket for another user.");
-        var socket = new Socket(AddressFamily.InterNetwork, type, ProtocolType.Unspecified);
-        Assert.Equal(0, ChangeOwner((int)socket.Handle, OtherUser, OtherUser));
-        return socket;
-    }
-
-    [DllImport("libc", EntryPoint = "fchown")]
-    private static extern int ChangeOwner(int descriptor, uint user, uint group);
 }

@@ -56,6 +56,74 @@ internal static class FullRestarts
         await Task.WhenAll(DemandOnlyHolderAsync(cluster[0].Node.Locks.TryAcquireAsync("kept"), held), DemandOnlyHolderAsync(waiting!, other), cut);
     }
 
+    /// <summary>Silence does not show that a store is forgotten. A holder whose members all seem dead keeps its lock for as long as its lease lasts.</summary>
+    public static async Task KeepLockWhileStoreLivesAsync(Deployment cluster)
+    {
+        foreach (var start in new[] { cluster.StartClient, cluster.StartSite })
+        {
+            var holder = start();
+            await cluster.World.PassAsync(3);
+            await using var held = await holder.Node.Locks.AcquireAsync("kept");
+            cluster.World.Network.Rejects = true; // a refused connection shows a death at once
+            await cluster.Faults.CutAsync([holder.Machine], [.. cluster.Wanted.Select(static one => one.Machine)], seconds: 5);
+            cluster.World.Network.Rejects = false;
+            await DemandKeptAsync(cluster, held);
+            await holder.StopAsync();
+        }
+    }
+
+    /// <summary>Nor do voters that stop, and return with their disks.</summary>
+    public static async Task KeepLockThroughRestartAsync(Deployment cluster)
+    {
+        var holder = cluster.StartSite();
+        await cluster.World.PassAsync(3);
+        await using var held = await holder.Node.Locks.AcquireAsync("kept");
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: false);
+        await DemandKeptAsync(cluster, held);
+        await holder.StopAsync();
+    }
+
+    /// <summary>The table and the store wait for their proofs at the same time. Only the old locks are waited for after that.</summary>
+    public static async Task TakeFirstLockAsync(Deployment cluster)
+    {
+        var (world, member) = (cluster.World, cluster.StartSite());
+        await world.PassAsync(3);
+        var held = await member.Node.Locks.AcquireAsync("kept");
+        await world.PassAsync(5);
+        await cluster.CrashAndStartAsync(cluster.Wanted, isReplaced: false);
+        await world.UntilAsync(30, () => cluster.Wanted.TrueForAll(static one => one.Process.IsRunning));
+        var start = world.Time.Now;
+        await DemandOnlyHolderAsync(AcquireAsync(), held);
+        world.Result += $" {(world.Time.Now - start).TotalSeconds:0.0} s";
+        if (world.Time.Now - start > TimeSpan.FromSeconds(17))
+        {
+            throw new ViolationException("starts", $"the first lock takes {world.Time.Now - start}");
+        }
+
+        await member.StopAsync();
+
+        async Task<GossipLock?> AcquireAsync()
+        {
+            try
+            {
+                return await cluster[0].Node.Locks.AcquireAsync("kept");
+            }
+            catch (CoordinationUnavailableException) when (world.Time.Now - start < TimeSpan.FromMinutes(1))
+            {
+                return await AcquireAsync();
+            }
+        }
+    }
+
+    private static async Task DemandKeptAsync(Deployment cluster, GossipLock held)
+    {
+        await cluster.World.PassAsync(15);
+        if (!held.IsHeld)
+        {
+            throw new ViolationException("keeps", "a holder has given up its lock, although the store still has it");
+        }
+    }
+
     private static async Task DemandOnlyHolderAsync(Task<GossipLock?> acquiring, GossipLock old)
     {
         await using var next = await acquiring;

@@ -103,6 +103,18 @@ public sealed class ConnectionGuardTests
     }
 
     [Fact]
+    public async Task Peer_that_speaks_TLS_is_told_from_one_without_the_key()
+    {
+        var listener = new PlayedEnd(Authenticated, Keys[0]);
+        using var wire = new PlayedWire(1);
+
+        await wire.Dialer.Transport.Output.WriteAsync(new byte[] { 22, 3, 1, 1, 0, 1 }, Token);
+        await listener.ListenAsync(wire.Listener).InTime();
+
+        Assert.Equal((1, 0), (listener.Log.Count("Call UseTls on both sides"), listener.Log.Count("key")));
+    }
+
+    [Fact]
     public async Task Flood_is_refused_before_the_timeout()
     {
         var listener = new PlayedEnd(Authenticated, Keys[0]);

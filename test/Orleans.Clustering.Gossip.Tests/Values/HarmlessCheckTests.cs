@@ -216,6 +216,9 @@ public sealed class HarmlessCheckTests(StateStorage storage) : IClassFixture<Sta
     {
         private readonly List<int> _rows = [];
 
+        [Id(0)]
+        public string Title { get; set; } = "";
+
         public IReadOnlyList<int> Entries => _rows.AsReadOnly();
 
         public Journal Add(int row)

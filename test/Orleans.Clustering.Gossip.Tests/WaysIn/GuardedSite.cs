@@ -162,12 +162,26 @@ internal sealed class GuardedSite(Guard guard) : IAsyncDisposable
 
     private async Task<Caller> AddMemberAsync(string tag)
     {
-        var silo = await _cluster.AddSiloAsync(configure: silo => silo.AddGossip(options => options.Tags.Add(tag)));
+        var silo = await _cluster.AddSiloAsync(configure: silo => AddOutgoingFilter(silo.AddGossip(options => options.Tags.Add(tag)).Services));
         var node = silo.Get<GossipNode>();
         node.Messages.HandleRequest<bool, bool>(static (flag, _, _) => new(flag));
         await Awaiting.UntilAsync(() => Receiver.View.WithTag(tag).Any());
         await Receiver.Messages.RequestAsync<bool, bool>(node.Id, true, null, Token); // a client is reached only over its own connections
-        return new(node, silo, () => _cluster.AddClientAsync(), _cluster.Key);
+        return new(node, silo, () => _cluster.AddClientAsync(client => AddOutgoingFilter(client.Services)), _cluster.Key);
+
+        void AddOutgoingFilter(IServiceCollection services)
+        {
+            if (guard == Guard.OutgoingFilter)
+            {
+                services.AddSingleton<IOutgoingGrainCallFilter, UserFilter>();
+            }
+        }
+    }
+
+    private sealed class UserFilter : IOutgoingGrainCallFilter
+    {
+        public Task Invoke(IOutgoingGrainCallContext context) =>
+            context.Grain is IMessageGateGrain or IVisitedGrain && !HasUser() ? throw new UnauthorizedAccessException() : context.Invoke();
     }
 
     private sealed class UserMiddleware : IMessageMiddleware

@@ -11,6 +11,9 @@ public enum Guard
     Key,
     SiloFilter,
     ClientFilter,
+
+    /// <summary>The callers have the filter, and the site has none.</summary>
+    OutgoingFilter,
     Middleware,
     Authorize,
     SenderTag,
@@ -95,7 +98,7 @@ internal sealed record Way(string Name, string? Method, Func<Caller, GuardedSite
 
     private static Way Port(string name, string method, Func<Caller, GuardedSite, Task> enter) => new(name, $"SiloConnectionOptions.{method}", enter)
     {
-        Expect = static guard => guard is Key or SiloFilter ? Outcome.OnlyFriend : Outcome.Both,
+        Expect = static guard => guard is Key or SiloFilter or OutgoingFilter ? Outcome.OnlyFriend : Outcome.Both,
     };
 
     /// <summary>A web endpoint only lets a node join. Its messages then take the other ways.</summary>

@@ -31,7 +31,7 @@ internal static class OptionCheck
         if (options.BindAddress is null)
         {
             return new("port", Verdict.Note, "BindAddress is not set, so the node listens on loopback, and other machines cannot reach it. "
-                + "A silo with AddGossip() listens at its own address instead.");
+                + "A client needs no address, and a silo with AddGossip() listens at its own.");
         }
 
         if (!IPEndPoint.TryParse(options.BindAddress, out var endpoint) || endpoint.Port == 0)

@@ -39,19 +39,8 @@ internal static class SpellingCheck
             && section.GetChildren().Any(static child => OptionNames.IsOption(child.Key)))
         .Select(section => new Finding(Subject, Verdict.Problem, $"The section {Locate(application, section.Path)} has no effect. Did you mean {path}?"));
 
-    /// <summary>Finds variables such as <c>Gossip_Seeds</c>. They are only notes, because an application may read them itself.</summary>
-    private static IEnumerable<Finding> FindWrongSeparators(IConfigurationRoot application)
-    {
-        foreach (var key in application.GetChildren().Select(static child => child.Key).Where(static key => key != SeedProvider.DefaultVariable))
-        {
-            if (OptionPaths.Split(key) is [var section, _, ..] parts && section.Equals(GossipOptions.SectionName, StringComparison.OrdinalIgnoreCase)
-                && OptionNames.IsOption(ConfigurationPath.Combine(parts[1..])))
-            {
-                yield return new(
-                    Subject, Verdict.Note, $"{Locate(application, key)} is not an option. Did you mean {string.Join("__", parts)}, with double underscores?");
-            }
-        }
-    }
+    private static IEnumerable<Finding> FindWrongSeparators(IConfigurationRoot application) => WrongSeparators.Find(application)
+        .Select(slip => new Finding(Subject, Verdict.Problem, WrongSeparators.Describe(Locate(application, slip.Key), slip.Meant)));
 
     private static string Locate(IConfigurationRoot application, string path) =>
         application.Providers.Last(provider => provider.TryGet(path, out _) || provider.GetChildKeys([], path).Any()) is JsonConfigurationProvider file

@@ -11,14 +11,15 @@ internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> 
     public IRegisterState? LargeState { get; init; }
 
     /// <summary>Starts from a copy, above the greatest height (version number) that any member has seen.</summary>
-    public static SuccessorContent From(RegisterCopy copy, long height, AgreementSetup setup)
+    public static SuccessorContent From(RegisterCopy copy, long height, AgreementSetup setup, VoterLag? lag = null)
     {
         var state = copy.Value?.State ?? setup.Format.Empty;
         var origin = copy.Register.Epoch > 0 ? $"epoch {copy.Register.Epoch}" : $"the earlier {setup.Name} {copy.Value?.HistoryId}";
+        var lacking = lag is { Changes: var changes } ? $", which lacks about {changes} changes" : "";
         return new SuccessorContent(
             copy.Value?.Sessions ?? Sessions.None,
             state.IsLarge ? default : state.CreateSuccessorChange(height),
-            copy.Value is null ? "an empty state" : $"copy {copy.Position} of {origin}, held by {copy.From}",
+            copy.Value is null ? "an empty state" : $"copy {copy.Position} of {origin}, held by {copy.From}{lacking}",
             copy.Value?.Forgotten ?? 0)
         {
             LargeState = state.IsLarge ? state.CreateSuccessor(height) : null,

@@ -90,6 +90,7 @@ internal sealed class VoterMonitor(AgreementContext context)
             }
         }
 
+        context.Proposer.CheckLags(now, voter => voter == context.Setup.Acceptor || QuorumLoss.Serves(voter, context.HistoryId, context.Peers));
         var choice = context.Selection.Choose(now, configuration, ownNotice, context.Peers, context.FirstVote.PreferredVoters, context.Proposer.Responses);
         if (choice is not { } voters)
         {

@@ -29,7 +29,7 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
         while (true)
         {
             var answers = await AskAsync(request, cancellationToken).ConfigureAwait(false);
-            if (answers.Any(static answer => answer.Outcome == SendOutcome.Handled && answer.Reply.Encoded.Span is [1]))
+            if (answers.Any(HasEnded))
             {
                 return leader;
             }
@@ -56,7 +56,9 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
 
     private static Answer Reply(bool hasEnded) => new(SendOutcome.Handled, Reply: MessagePayload.FromBytes(new[] { hasEnded ? (byte)1 : (byte)0 }));
 
-    private async Task<Answer[]> AskAsync(HandOverRequest request, CancellationToken cancellationToken)
+    private static bool HasEnded(Answer answer) => answer is { Outcome: SendOutcome.Handled, Reply.Encoded.Span: [1] };
+
+    private async Task<List<Answer>> AskAsync(HandOverRequest request, CancellationToken cancellationToken)
     {
         if (request.Leader == node.Self.Id)
         {
@@ -69,8 +71,18 @@ internal sealed class HandOverRequests(INodeContext node, MessagingService messa
             return [(await messages.AskAsync(request.Leader, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false)).Answer];
         }
 
-        var members = await messages.AskMembersAsync(node.View, HandOverMessageType, payload, cancellationToken).ConfigureAwait(false);
-        return [.. members.Select(static member => member.Answer)];
+        // The leader is a client of some member. Once it has answered, a silent member no longer matters.
+        var members = node.View.Present.Where(static member => !member.IsLocal);
+        var asking = members.Select(member => messages.AskAsync(member.Id, HandOverMessageType, payload, cancellationToken)).ToList();
+        List<Answer> answers = [];
+        while (asking.Count > 0 && !answers.Exists(HasEnded))
+        {
+            var first = await Task.WhenAny(asking).ConfigureAwait(false);
+            asking.Remove(first);
+            answers.Add((await first.ConfigureAwait(false)).Answer);
+        }
+
+        return answers;
     }
 
     private async ValueTask<MessagePayload> HandleRequestAsync(MessageContext context, CancellationToken cancellationToken)

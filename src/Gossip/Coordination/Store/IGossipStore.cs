@@ -8,6 +8,7 @@ namespace Gossip;
 /// </summary>
 /// <remarks>
 /// A few nodes, the voters, keep the data. If they have a <see cref="TableOptions.DataDirectory"/>, the data survives a shutdown of all nodes.
+/// Only backups have the library's own entries, such as grain state. A key under one of their prefixes causes an <see cref="ArgumentException"/>.
 /// </remarks>
 /// <example>
 /// <code>

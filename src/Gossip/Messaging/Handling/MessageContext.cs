@@ -83,6 +83,10 @@ public sealed class MessageContext
     [JsonIgnore]
     internal object? HostData { get; set; }
 
+    /// <summary>Who within the sending node has sent the message, in the terms of the <see cref="IMessageHost"/>. Null if it has not said.</summary>
+    [JsonIgnore]
+    internal object? HostSender { get; set; }
+
     /// <summary>The number that the publisher gave a publication, or 0.</summary>
     internal ulong PublicationNumber { get; init; }
 

@@ -24,6 +24,13 @@ internal interface IMessageHost
     /// <summary>Whether each handler must run through <see cref="RunFilteredAsync"/>, also an inline handler, an inbox and that of a stream.</summary>
     bool HasFilters => false;
 
+    /// <summary>Whether a send that begins on this thread must run through <see cref="SendFilteredAsync"/>.</summary>
+    bool FiltersSend => false;
+
+    /// <summary>Runs a send inside the host's outgoing filters, and returns its result, which they may have replaced. Throws if they refuse it.</summary>
+    /// <param name="send">The send.</param>
+    ValueTask<object?> SendFilteredAsync(FilteredSend send) => send.SendAsync();
+
     /// <summary>Runs a handler inside the host's filters, as soon as they can run. Throws if they refuse the message.</summary>
     /// <param name="handler">The handler.</param>
     /// <param name="message">The value, or the context for a handler without a type.</param>

@@ -67,6 +67,8 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         return isPosted;
     }
 
+    public bool TryPost(NodeId to, int type, MessagePayload payload) => TryPostDirect(to, type, payload) ?? PostViaSend(to, type, payload);
+
     public bool PostViaSend(NodeId to, int type, MessagePayload payload)
     {
         var sending = SendCoreAsync(Target.Node(to), type, payload, PostOptions, CancellationToken.None).AsTask();

@@ -10,6 +10,8 @@ namespace Gossip.Transport;
 /// <param name="User">The id of the user, or null if no process has the socket any more. Linux shows such a socket as root's.</param>
 internal sealed record SocketRow(IPEndPoint Local, IPEndPoint Remote, uint? User)
 {
+    public string Inode { get; init; } = "";
+
     /// <summary>Whether the socket is bound to an endpoint, or to all addresses at its port.</summary>
     public bool IsAt(IPEndPoint endpoint) => Local.Port == endpoint.Port
         && (Local.Address.Equals(endpoint.Address) || Local.Address.Equals(IPAddress.Any) || Local.Address.Equals(IPAddress.IPv6Any));
@@ -36,7 +38,7 @@ internal static class SocketTable
     {
         var columns = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         uint? user = columns[InodeColumn] == "0" ? null : uint.Parse(columns[UserColumn], CultureInfo.InvariantCulture);
-        return new(ParseEndpoint(columns[LocalColumn]), ParseEndpoint(columns[RemoteColumn]), user);
+        return new(ParseEndpoint(columns[LocalColumn]), ParseEndpoint(columns[RemoteColumn]), user) { Inode = columns[InodeColumn] };
     }
 
     public static IPEndPoint WithoutMapping(IPEndPoint endpoint) =>

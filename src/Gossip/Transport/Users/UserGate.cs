@@ -23,6 +23,9 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
     private List<SocketRow> _udpSockets = [];
     private Instant _udpReadAt;
 
+    /// <inheritdoc cref="UserNamespace.SharesId"/>
+    public bool SharesId { get; init; }
+
     /// <summary>Creates the gate of a node. Returns null on other systems, and for a client of root, which may use each user's nodes.</summary>
     public static UserGate? Create(bool isClient, TimeProvider time, ILogger logger)
     {
@@ -37,10 +40,10 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
             return null;
         }
 
-        return isClient && user == Root ? null : new UserGate(user, time, logger);
+        return isClient && user == Root ? null : new UserGate(user, time, logger) { SharesId = UserNamespace.SharesId(user) };
     }
 
-    /// <summary>Whether an accepted connection comes from this user or root.</summary>
+    /// <summary>Whether an accepted connection comes from this user or root, or from another machine.</summary>
     /// <param name="remote">The other end.</param>
     /// <param name="local">This end, or null if it is unknown.</param>
     public bool AdmitsConnection(IPEndPoint remote, IPEndPoint? local)
@@ -114,7 +117,7 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
             }
         }
 
-        return false; // the peer has closed its socket
+        return !IPAddress.IsLoopback(peer.Address); // on loopback, the peer has closed its socket
     }
 
     private bool IsTrusted(SocketRow socket, IPEndPoint peer)
@@ -122,6 +125,11 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
         if (socket.User is not { } user)
         {
             return false;
+        }
+
+        if (user == ownUser && SharesId)
+        {
+            return IsOfOwnProcess(socket, peer);
         }
 
         var isTrusted = user == ownUser || user == Root;
@@ -132,6 +140,22 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
 
         return isTrusted;
     }
+
+    private bool IsOfOwnProcess(SocketRow socket, IPEndPoint peer)
+    {
+        var isOwn = UserNamespace.HasOwnSocket(socket.Inode);
+        if (!isOwn && _warnings.TryAcquire())
+        {
+            LogUnmappedUser(logger, peer, ownUser);
+        }
+
+        return isOwn;
+    }
+
+    [LoggerMessage(132, LogLevel.Warning,
+        "The process at {Address} was refused. This node has no key, and runs as {OwnUser} in a user namespace, which shows all users outside it with that id. "
+        + "Give both the same Gossip:EncryptionKeys, or run this node as another user of its namespace.")]
+    private static partial void LogUnmappedUser(ILogger logger, IPEndPoint address, uint ownUser);
 
     [LoggerMessage(130, LogLevel.Warning,
         "The process at {Address} was refused, because it runs as the user {User}. This node has no key, so it serves only root and the user {OwnUser}. "

@@ -1,0 +1,63 @@
+using System.Runtime.ExceptionServices;
+using Gossip;
+using Gossip.Silos;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Orleans.Clustering.Gossip;
+
+/// <summary>Runs sends inside the application's outgoing grain call filters, and tells the receivers' filters which grain has sent them.</summary>
+internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider services)
+{
+    /// <summary>The private class in which Orleans wraps a filter that is a delegate.</summary>
+    private const string DelegateWrapper = "OutgoingGrainCallFilterWrapper";
+
+    private volatile FilterCensus? _census;
+
+    /// <summary>Whether a send on this thread must pass <see cref="RunAsync"/>. Naming its grain costs a header, so that is done only where a filter asks.</summary>
+    public bool AreNeeded => Filters.Length > 0 || (MayReachFilter && Contexts.GrainContext?.GrainId.IsClient() == false);
+
+    // All of these are resolved late, because a filter may inject the node.
+    private IOutgoingGrainCallFilter[] Filters => field ??= [.. services.GetServices<IOutgoingGrainCallFilter>().Where(IsOfApplication)];
+
+    private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
+
+    private GateContext Gate => field ??= services.GetRequiredService<GateContext>();
+
+    private GossipNode Node => field ??= services.GetRequiredService<GossipNode>();
+
+    private bool MayReachFilter
+    {
+        get
+        {
+            var view = Node.View;
+            if (_census is not { } census || census.View != view)
+            {
+                _census = census = new(view, incoming.Exist || view.Present.Any(MayHaveFilters));
+            }
+
+            return census.HasFilters;
+        }
+    }
+
+    public async ValueTask<object?> RunAsync(FilteredSend send)
+    {
+        var call = new OutgoingCall(Gate, Filters, send, Contexts.GrainContext);
+        await call.Invoke().ConfigureAwait(false);
+        if (call.Response!.Exception is { } error)
+        {
+            ExceptionDispatchInfo.Throw(error);
+        }
+
+        return call.Result;
+    }
+
+    /// <summary>A silo says so when it opens its handlers, and messages wait for that.</summary>
+    private static bool MayHaveFilters(global::Gossip.ClusterMember member) =>
+        member.Metadata.ContainsKey(SiloMetadata.FiltersKey) || SiloMetadata.IsPaused(member) || MessageHostLink.LacksMetadata(member);
+
+    /// <summary>Orleans' own filters trace grain calls. A send has its own span.</summary>
+    private static bool IsOfApplication(IOutgoingGrainCallFilter filter) =>
+        filter.GetType().Name == DelegateWrapper || !TypeOrigin.IsOrleansOrOurs(filter.GetType());
+
+    private sealed record FilterCensus(ClusterView View, bool HasFilters);
+}
