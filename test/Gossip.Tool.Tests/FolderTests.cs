@@ -52,7 +52,7 @@ public sealed class FolderTests : IDisposable
     {
         await using var tool = network.Start(Tool, [command[0], "--config", settings, .. command[1..]]);
         var ending = tool.WaitForExitAsync();
-        await (mustSucceed ? ending : Task.WhenAny(ending, Task.Delay(RunningTime)));
+        await Task.WhenAny(ending, Task.Delay(mustSucceed ? Timeout.InfiniteTimeSpan : RunningTime));
         var hasFailed = mustSucceed && await ending != ExitCode.Success;
         string[] refusals = ["BindAddress is loopback", "is not an option", "No member", "AllowPlaintext"];
         var isRefused = refusals.Any(text => tool.Output.Contains(text, StringComparison.Ordinal));

@@ -32,7 +32,7 @@ public sealed class DataProtectionTests
         }))));
 
         var cookies = apps.Select(static app => Protector(app).Protect("ann")).ToList();
-        Assert.Single(await apps[0].Node().Store.ListAsync("data-protection/", Token));
+        Assert.Single(await apps[0].Node().Store.Unrestricted.ListAsync("data-protection/", Token));
         Assert.All(apps, app => Assert.All(cookies, cookie => Assert.Equal("ann", Protector(app).Unprotect(cookie))));
         var sums = await Task.WhenAll(apps.Select(static app => app.MeasureAsync("gossip.data_protection.", "web-farm.md")));
         Assert.Equal((3, 1), (sums.Sum(static sum => sum["keys"]), sums.Sum(static sum => sum["created"])));
@@ -98,7 +98,8 @@ public sealed class DataProtectionTests
         using var certificate = Certificate();
         var before = await StartAsync(cluster, "1", certificate: certificate);
         var cookie = Protector(before).Protect("ann");
-        Assert.DoesNotContain("masterKey", (await before.Node().Store.ListAsync("data-protection/", Token)).Single().ReadText(), StringComparison.Ordinal);
+        var stored = await before.Node().Store.Unrestricted.ListAsync("data-protection/", Token);
+        Assert.DoesNotContain("masterKey", stored.Single().ReadText(), StringComparison.Ordinal);
         await before.StopAsync(Token);
 
         var after = await StartAsync(cluster, "1", certificate: certificate);
@@ -147,7 +148,7 @@ public sealed class DataProtectionTests
     {
         await using var cluster = new LocalCluster { StopsAtOnce = true };
         var app = await StartAsync(cluster, "1");
-        var (store, keys, used) = (app.Get<IGossipStore>(), app.Get<IKeyManager>(), KeyOf(app));
+        var (store, keys, used) = (app.Get<GossipStore>().Unrestricted, app.Get<IKeyManager>(), KeyOf(app));
         var spare = keys.CreateNewKey(DateTimeOffset.UtcNow.AddDays(20), DateTimeOffset.UtcNow.AddDays(30));
         Assert.True(await store.DeleteAsync($"data-protection/key-{spare.KeyId}", Token));
         await Awaiting.UntilAsync(() => keys.GetAllKeys().Count == 1);
@@ -203,7 +204,7 @@ public sealed class DataProtectionTests
         Assert.Distinct(new[] { KeyOf(plain), KeyOf(shop), KeyOf(staff) });
         Assert.Equal(KeyOf(shop), KeyOf(secondShop));
         Assert.Equal("ann", Protector(shop).Unprotect(Protector(plain).Protect("ann")));
-        Assert.Equal(3, (await plain.Node().Store.ListAsync("data-protection/", Token)).Count);
+        Assert.Equal(3, (await plain.Node().Store.Unrestricted.ListAsync("data-protection/", Token)).Count);
     }
 
     [Fact]

@@ -48,11 +48,11 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
         }
 
         var last = new DateTimeOffset(_cluster.Time.GetUtcNow().Date, TimeSpan.Zero).AddDays(-2).AddHours(3);
-        await _cluster.RunAsync(_cluster["a"].Store.SetAsync("schedules/job", last.ToString("O", CultureInfo.InvariantCulture), Token), Token);
+        await _cluster.RunAsync(_cluster["a"].Store.Unrestricted.SetAsync("schedules/job", last.ToString("O", CultureInfo.InvariantCulture), Token), Token);
         await LeadAsync("b", after);
 
         Assert.Equal(runs, _runs.Count);
-        var record = await _cluster.RunAsync(_cluster["a"].Store.GetAsync("schedules/job", Token), Token);
+        var record = await _cluster.RunAsync(_cluster["a"].Store.Unrestricted.GetAsync("schedules/job", Token), Token);
         Assert.True(DateTimeOffset.ParseExact(record!.ReadText(), "O", CultureInfo.InvariantCulture) > last); // as 0.3 reads it
     }
 
@@ -75,7 +75,7 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
     public async Task Named_application_continues_the_lock_and_the_record_of_the_last_release()
     {
         var last = new DateTimeOffset(_cluster.Time.GetUtcNow().Date, TimeSpan.Zero).AddDays(-2).AddHours(3);
-        await _cluster.RunAsync(_cluster["a"].Store.SetAsync("schedules/job", last.ToString("O", CultureInfo.InvariantCulture), Token), Token);
+        await _cluster.RunAsync(_cluster["a"].Store.Unrestricted.SetAsync("schedules/job", last.ToString("O", CultureInfo.InvariantCulture), Token), Token);
         var oldLeader = await _cluster.RunAsync(_cluster["a"].Locks.AcquireAsync("schedules/job", cancellationToken: Token), Token);
 
         await StartAsync("b", "0 3 * * *", application: "shop");
@@ -146,7 +146,7 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
     {
         var timetable = Timetable.Parse(cron, new(), _cluster.Time.GetUtcNow());
         _runners.Add(new ScheduleRunner(
-            new("job", application), timetable, RunAsync, _cluster[node].Locks, _cluster[node].Store, _pool, _meter, _log, time ?? _cluster.Time));
+            new("job", application), timetable, RunAsync, _cluster[node].Locks, _cluster[node].Store.Unrestricted, _pool, _meter, _log, time ?? _cluster.Time));
         return _runners[^1].StartAsync(Token);
 
         Task RunAsync(Occurrence occurrence, CancellationToken cancellationToken)

@@ -177,7 +177,8 @@ public sealed partial class GossipMessaging : IGossipMessaging
         return replies.Decode(await _calls.RequestAnyAsync(to, type, payload, options, cancellationToken).ConfigureAwait(false));
     }
 
-    private Task<MessagePayload> RequestByNumberAsync(Target to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
+    private Task<MessagePayload> RequestByNumberAsync(
+        Target to, int type, MessagePayload payload, RequestOptions? options, CancellationToken cancellationToken) =>
         Service.Hosted.FindFilteringHost(MessageTypeNumber.CheckedOrNamed(type)) is { } host
             ? _filtered.RequestAsync(FilteredMessage.Of(host, payload), to, type, static reply => reply, options, cancellationToken)
             : _calls.RequestAnyAsync(to, type, payload, options, cancellationToken);

@@ -28,7 +28,9 @@ internal static class TableStatusReport
         return WithLags(status, acceptors, engine.Peers.Values, engine.Notice);
     }
 
-    /// <summary>Adds what the coordinator has announced. Without a majority, the last word of a dead one counts, because a recovery would keep such a copy.</summary>
+    /// <summary>
+    /// Adds what the coordinator has announced. Without a majority, the last word of a dead one counts, because a recovery would keep such a copy.
+    /// </summary>
     public static TableStatus WithLags(TableStatus status, ImmutableArray<AcceptorId> acceptors, IEnumerable<AgreementPeer> peers, AgreementNotice? own)
     {
         var notices = peers.Where(peer => peer.IsPresent || !status.HasQuorum).Select(static peer => peer.Notice).Append(own).ToList();

@@ -19,7 +19,8 @@ internal sealed class GateCall(GateContext gate, IIncomingGrainCallFilter[] filt
     public object Grain => gate.GrainInstance;
 
     /// <summary>The grain that has sent the message. Any other sender counts as a client, as it does for a grain call.</summary>
-    public GrainId? SourceId => request.Context.HostSender as GrainId? ?? GrainId.Create(GrainTypePrefix.ClientGrainType, $"gossip-{request.Context.Sender.Id}");
+    public GrainId? SourceId =>
+        request.Context.HostSender as GrainId? ?? GrainId.Create(GrainTypePrefix.ClientGrainType, $"gossip-{request.Context.Sender.Id}");
 
     public GrainId TargetId => gate.GrainId;
 

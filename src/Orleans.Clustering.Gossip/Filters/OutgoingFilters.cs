@@ -13,7 +13,9 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
 
     private volatile FilterCensus? _census;
 
-    /// <summary>Whether a send on this thread must pass <see cref="RunAsync"/>. Naming its grain costs a header, so that is done only where a filter asks.</summary>
+    /// <summary>
+    /// Whether a send on this thread must pass <see cref="RunAsync"/>. Naming its grain costs a header, so that is done only where a filter asks.
+    /// </summary>
     public bool AreNeeded => Filters.Length > 0 || (MayReachFilter && Contexts.GrainContext?.GrainId.IsClient() == false);
 
     // All of these are resolved late, because a filter may inject the node.

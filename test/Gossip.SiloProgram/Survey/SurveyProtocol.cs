@@ -1,6 +1,8 @@
 namespace Gossip.SiloProgram.Survey;
 
-/// <summary>The arguments of a silo that writes all samples to one shelf, if it is given one, and prints a <see cref="SurveyReading"/> for each that it reads.</summary>
+/// <summary>
+/// The arguments of a silo that writes all samples to one shelf, if it is given one, and prints a <see cref="SurveyReading"/> for each that it reads.
+/// </summary>
 internal sealed record SurveyProtocol(string DataDirectory, int[] Ports, string? Writes, string[] Reads)
 {
     public const string Application = "survey";

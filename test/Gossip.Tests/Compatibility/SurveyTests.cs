@@ -6,7 +6,9 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>Silos of 0.13 and 0.14 have stored classes in the shapes of applications. <c>survey.txt</c> is their directory, and how each has read its own.</summary>
+/// <summary>
+/// Silos of 0.13 and 0.14 have stored classes in the shapes of applications. <c>survey.txt</c> is their directory, and how each has read its own.
+/// </summary>
 [Long]
 public sealed class SurveyTests : IDisposable
 {

@@ -103,7 +103,8 @@ public sealed class StoreBackupTests
     {
         await using var held = await _old.Locks.AcquireAsync("job", Token);
         await _old.Store.SetAsync("alive", "ann", new() { BoundTo = held }, Token);
-        await _old.Store.SetAsync("orleans/leases/queues/1", "silo", new() { TimeToLive = TimeSpan.FromMinutes(1) }, Token);
+        await _old.Store.Unrestricted.SetAsync(
+            "orleans/leases/queues/1", "silo", new() { TimeToLive = TimeSpan.FromMinutes(1) }, Token);
 
         Assert.Equal(0, (await ImportAsync(await ExportAsync())).Count);
         Assert.Empty(Content(_newCluster));
@@ -183,16 +184,16 @@ public sealed class StoreBackupTests
         string[] ofSchedules = ["schedule-expressions/nightly", "schedule-expressions@shop/sums", "schedules/nightly", "schedules@shop/sums"];
         foreach (var key in ofSchedules)
         {
-            await _old.Store.SetAsync(key, "old", Token);
-            await _new.Store.SetAsync(key, "new", Token);
+            await _old.Store.Unrestricted.SetAsync(key, "old", Token);
+            await _new.Store.Unrestricted.SetAsync(key, "new", Token);
         }
 
-        await _old.Store.SetAsync("schedules/of the application", "old", Token);
+        await _old.Store.Unrestricted.SetAsync("schedules/of the application", "old", Token);
 
         await ImportAsync(await ExportAsync(), new() { Overwrite = overwrite });
 
-        Assert.Equal(["new", "new", "new", "old", "new"], (await _new.Store.ListAsync(cancellationToken: Token)).Select(static entry => entry.ReadText()));
-        await _new.Store.SetAsync("schedules/of the application", "changed", Token);
+        Assert.Equal(["new", "new", "new", "old", "new"], (await _new.Store.Unrestricted.ListAsync(cancellationToken: Token)).Select(static entry => entry.ReadText()));
+        await _new.Store.Unrestricted.SetAsync("schedules/of the application", "changed", Token);
         var error = await Assert.ThrowsAsync<StoreBackupException>(async () => await ImportAsync(await ExportAsync()));
         Assert.Equal(StoreBackupFailure.KeyExists, error.Failure);
     }

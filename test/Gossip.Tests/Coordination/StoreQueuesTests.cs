@@ -69,7 +69,7 @@ public sealed class StoreQueuesTests
     {
         await using var cluster = await MemoryNodes.StartAsync("backlog-voter");
         await cluster.AddAsync("backlog-reader", static options => options.Table!.Votes = false, Token);
-        await cluster.RunAsync(cluster["backlog-voter"].Store.SetAsync("own", 1, Token), Token);
+        await cluster.RunAsync(cluster["backlog-voter"].Store.Unrestricted.SetAsync("own", 1, Token), Token);
         var before = (await cluster.RunAsync(cluster["backlog-voter"].GetTableStatusAsync(Token), Token)).StoreUsage!.Shares;
         var start = cluster.Time.GetUtcNow();
         for (var i = 0; i < 15; i++)
@@ -116,7 +116,7 @@ public sealed class StoreQueuesTests
             });
             backup.Position = 0;
             await old.RunAsync(old["a"].Store.ImportAsync(backup, Token), Token);
-            Assert.Equal(values.Length, (await old.RunAsync(old["a"].Store.ListAsync(Queue, Token), Token)).Count); // it had them all
+            Assert.Equal(values.Length, (await old.RunAsync(old["a"].Store.Unrestricted.ListAsync(Queue, Token), Token)).Count); // it had them all
         }
 
         await using var cluster = await MemoryNodes.StartAsync("x", "y", "z");
@@ -173,7 +173,7 @@ public sealed class StoreQueuesTests
         var health = await cluster.RunAsync(new GossipHealthCheck(cluster["c"]).CheckHealthAsync(new HealthCheckContext(), Token), Token);
         Assert.Contains("The member old runs a release before 0.14", error.Message, StringComparison.Ordinal);
         Assert.Contains("Member returned runs a release before 0.14", health.Description, StringComparison.Ordinal);
-        Assert.Equal(2, (await cluster.RunAsync(cluster["c"].Store.ListAsync(Queue, Token), Token)).Count);
+        Assert.Equal(2, (await cluster.RunAsync(cluster["c"].Store.Unrestricted.ListAsync(Queue, Token), Token)).Count);
 
         static void Outdate(GossipOptions options) => options.Features &= ~NodeFeatures.Release014;
     }

@@ -23,7 +23,7 @@ public sealed class StoreCacheTests
     [Fact]
     public async Task Named_applications_have_their_own_entries()
     {
-        var store = new MemoryUser(_cluster).Store;
+        var store = new MemoryUser(_cluster).Store.Unrestricted;
         string?[] names = [null, "shop", "shop/a", "billing"];
         var caches = Array.ConvertAll(names, name => new StoreCache(store, new TestClock(), name));
         string[] keys = ["b", "a/b", "#application/shop/b", new('x', 600)];
@@ -72,7 +72,7 @@ public sealed class StoreCacheTests
     public async Task Sliding_entry_lasts_its_whole_time_after_each_read(int readAfterSeconds)
     {
         var (time, sliding) = (new TestClock(), TimeSpan.FromMinutes(10));
-        var cache = new StoreCache(new MemoryUser(_cluster).Store, time);
+        var cache = new StoreCache(new MemoryUser(_cluster).Store.Unrestricted, time);
         await cache.SetAsync("new", [1], new() { SlidingExpiration = sliding }, Token);
         await WriteAsReleasedAsync("old", [2], sliding, time.GetUtcNow());
 
@@ -96,7 +96,7 @@ public sealed class StoreCacheTests
     [Fact]
     public async Task Longest_sliding_expiration_does_not_overflow()
     {
-        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
+        var cache = new StoreCache(new MemoryUser(_cluster).Store.Unrestricted, new TestClock());
 
         await cache.SetAsync("a", [1], new() { SlidingExpiration = TimeSpan.MaxValue }, Token);
 
@@ -106,7 +106,7 @@ public sealed class StoreCacheTests
     [Fact]
     public async Task Any_key_has_an_entry_of_its_own()
     {
-        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
+        var cache = new StoreCache(new MemoryUser(_cluster).Store.Unrestricted, new TestClock());
         await cache.SetAsync("\uD800", [0], new(), Token);
         var hashed = _cluster.State.List("").Single().Key["cache/".Length..];
         string[] plain = ["", new('x', 506), "\uD83D\uDE00"];
@@ -130,7 +130,7 @@ public sealed class StoreCacheTests
     [Fact]
     public async Task Full_cache_evicts_its_oldest_entries()
     {
-        var store = new MemoryUser(_cluster).Store;
+        var store = new MemoryUser(_cluster).Store.Unrestricted;
         var cache = new StoreCache(store, new TestClock());
         await store.SetAsync("cache/own", "no expiry", Token);
 
@@ -150,7 +150,7 @@ public sealed class StoreCacheTests
     [InlineData(120)] // more than the cache holds
     public async Task Full_cache_spares_the_applications_entries_with_its_prefix(int count)
     {
-        var store = new MemoryUser(_cluster).Store;
+        var store = new MemoryUser(_cluster).Store.Unrestricted;
         var cache = new StoreCache(store, new TestClock());
         for (var i = 0; i < count; i++)
         {
@@ -172,7 +172,7 @@ public sealed class StoreCacheTests
     [Fact]
     public async Task Null_key_is_refused()
     {
-        var cache = new StoreCache(new MemoryUser(_cluster).Store, new TestClock());
+        var cache = new StoreCache(new MemoryUser(_cluster).Store.Unrestricted, new TestClock());
 
         await Assert.ThrowsAsync<ArgumentNullException>("key", () => cache.GetAsync(null!, Token));
         await Assert.ThrowsAsync<ArgumentNullException>("key", () => cache.SetAsync(null!, [1], new(), Token));
@@ -189,7 +189,7 @@ public sealed class StoreCacheTests
         using var host = builder.Build();
         await host.StartAsync(Token);
         var cache = host.Services.GetRequiredService<IDistributedCache>();
-        var store = host.Services.GetRequiredService<GossipStore>();
+        var store = host.Services.GetRequiredService<GossipStore>().Unrestricted;
 
         await cache.SetAsync("kept", [1, 2], new() { SlidingExpiration = TimeSpan.FromSeconds(20) }, Token);
         await cache.SetAsync("absolute", [3], new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromSeconds(1) }, Token);
@@ -212,7 +212,7 @@ public sealed class StoreCacheTests
     public async Task Cache_hides_expired_entries_that_the_store_still_has()
     {
         var time = new TestClock();
-        var cache = new StoreCache(new MemoryUser(_cluster).Store, time);
+        var cache = new StoreCache(new MemoryUser(_cluster).Store.Unrestricted, time);
         await cache.SetAsync("sliding", [1], new() { SlidingExpiration = TimeSpan.FromMinutes(1) }, Token);
         await cache.SetAsync("absolute", [1], new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(1) }, Token);
         await cache.SetAsync("long", [1], new() { AbsoluteExpiration = DateTimeOffset.MaxValue }, Token);
@@ -233,6 +233,6 @@ public sealed class StoreCacheTests
         byte[] entry = [.. new byte[24], .. value];
         BinaryPrimitives.WriteInt64LittleEndian(entry, sliding.Ticks);
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(16), now.UtcTicks);
-        return new MemoryUser(_cluster).Store.SetAsync("cache/" + key, entry, new() { TimeToLive = sliding }, Token);
+        return new MemoryUser(_cluster).Store.Unrestricted.SetAsync("cache/" + key, entry, new() { TimeToLive = sliding }, Token);
     }
 }

@@ -149,7 +149,7 @@ public sealed class OperatorRequestTests
         var (client, leader) = (await AddClientAsync(cluster, "tool"), await AddClientAsync(cluster, "job"));
         await LeadAsync(cluster, leader, "job", []);
         var voters = (await cluster["a"].GetTableStatusAsync(Token)).Voters.Select(static voter => voter.Node);
-        var silent = cluster.Nodes.First(node => !node.Options.Client && !voters.Contains(node.Id));
+        var silent = cluster.Nodes.Values.First(node => !node.Options.Client && !voters.Contains(node.Id));
         silent.Messages.Use(static async (context, next, token) =>
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, token);

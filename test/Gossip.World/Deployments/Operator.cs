@@ -76,6 +76,7 @@ internal sealed class Operator(Deployment cluster)
         new("start the missing nodes", _ => StartMissingAsync()),
         new("start the nodes once with Table.Founding = Seeds", _ => StartWithSeedsAsync()),
         new("raise Table.InitialNodes", _ => RaiseInitialNodesAsync()),
+        new("continue without this node, or remove its data directory", ReplaceDirectoriesAsync),
     ];
 
     private async Task<Dictionary<Instance, string>> ReadAdviceAsync()

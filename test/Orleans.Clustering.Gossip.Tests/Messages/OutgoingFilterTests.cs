@@ -37,7 +37,7 @@ public sealed class OutgoingFilterTests : IAsyncDisposable
         (await node.Messages.SendAsync(Target.All, "sent", null, Token)).EnsureHandled();
         Assert.Equal("tea!", await node.Messages.RequestAsync<string, string>(to, "tea", null, Token));
         Assert.Equal(2, await node.Messages.RequestEachAsync<string, string>(Target.All, "each", null, Token).CountAsync(Token));
-        (await node.Topics.PublishAsync("news", "published", null, Token)).EnsureHandled();
+        Assert.True((await node.Topics.PublishAsync("news", "published", null, Token)).Succeeded);
         Assert.Equal("rice!", await node.Topics.RequestAsync<string, string>("prices", "rice", null, Token));
         Assert.True(node.Messages.TryPost(to, "posted"));
         await using var stream = await node.Streams.OpenAsync(to, StreamType, null, Token);

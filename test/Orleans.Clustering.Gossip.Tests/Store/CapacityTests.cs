@@ -35,7 +35,7 @@ public sealed class CapacityTests
             });
         var voter = cluster.Test.GetSiloServiceProvider(cluster.Test.Silos[0].SiloAddress);
         var other = cluster.Test.GetSiloServiceProvider((await cluster.Test.StartAdditionalSiloAsync()).SiloAddress);
-        var (store, random) = (voter.GetRequiredService<GossipStore>(), new Random(1));
+        var (store, random) = (voter.GetRequiredService<GossipStore>().Unrestricted, new Random(1));
         var storage = (GossipGrainStorage)other.GetRequiredKeyedService<IGrainStorage>(StoreSilos.Storage);
 
         Assert.InRange((await WriteAsync(subscribers: 100)).Length, 1, 7_000);

@@ -122,7 +122,7 @@ public sealed class GossipReminderTableTests(StoreSilos silos, ITestOutputHelper
     [Fact]
     public async Task Reminder_that_does_not_fit_is_refused_with_the_limit()
     {
-        var store = silos.Service<GossipNode>(0).Store;
+        var store = silos.Service<GossipNode>(0).Store.Unrestricted;
         var reminder = New($"{Guid.NewGuid()}", "daily");
         var (value, keys) = (new byte[GossipStore.MaxValueSize], new List<string>());
         for (var size = value.Length; size > 0;)

@@ -41,11 +41,11 @@ public sealed class ReleasedDirectoryTests : IDisposable
             {
                 // The stored lease of 10 s had to run out. A busy machine can only make that take longer.
                 Assert.True(Stopwatch.GetElapsedTime(begun) > TimeSpan.FromSeconds(9) && next.Token > token);
-                Assert.Null(await silo.Node.Store.GetAsync("bound", Token));
+                Assert.Null(await silo.Node.Store.Unrestricted.GetAsync("bound", Token));
             }
 
-            await Awaiting.UntilAsync(async () => await silo.Node.Store.GetAsync(StoredSilo.Expiring, Token) is null);
-            Assert.Equal(8, await silo.Node.Store.IncrementAsync("counter", 1, Token));
+            await Awaiting.UntilAsync(async () => await silo.Node.Store.Unrestricted.GetAsync(StoredSilo.Expiring, Token) is null);
+            Assert.Equal(8, await silo.Node.Store.Unrestricted.IncrementAsync("counter", 1, Token));
 
             await silo.GrowAsync();
             grown = await silo.DescribeAsync();
@@ -87,7 +87,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         await using var silo = await StartAsync(_directory);
 
-        var (store, priced) = (silo.Node.Store, new PricedItem("tea") { Price = 3 });
+        var (store, priced) = (silo.Node.Store.Unrestricted, new PricedItem("tea") { Price = 3 });
         Assert.Equal(new Item("tea"), await store.GetAsync<Item>("plain", Token));
         Assert.Equal(priced, await store.GetAsync<Item>("derived", Token));
         Assert.Equal(priced, await store.GetAsync<PricedItem>("internal", Token));
@@ -110,8 +110,8 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         await using var silo = await StartAsync(_directory);
 
-        var ofOrleans = await silo.Node.Store.GetAsync<Shelf>("both", Token);
-        var ofMessagePack = await silo.Node.Store.GetAsync<PlainShelf>("both", Token);
+        var ofOrleans = await silo.Node.Store.Unrestricted.GetAsync<Shelf>("both", Token);
+        var ofMessagePack = await silo.Node.Store.Unrestricted.GetAsync<PlainShelf>("both", Token);
         Assert.Equal(3, ofOrleans!.Counts["TEA"]);
         Assert.Equal(3, ofMessagePack!.Counts["tea"]);
     }
@@ -123,12 +123,12 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         await using var silo = await StartAsync(_directory);
 
-        var item = await silo.Node.Store.GetAsync("long", Token);
+        var item = await silo.Node.Store.Unrestricted.GetAsync("long", Token);
         Assert.Equal(PayloadKind.MessagePack, item!.Value.Bundle!.Stored!.Value.Kind);
         Assert.Equal(LongText, item.Read<Item>().Name);
         Assert.Equal(LongText, item.Read<PlainItem>().Name);
 
-        var audit = await silo.Node.Store.GetAsync("long-objects", Token);
+        var audit = await silo.Node.Store.Unrestricted.GetAsync("long-objects", Token);
         Assert.Equal(PayloadKind.Orleans, audit!.Value.Bundle!.Stored!.Value.Kind);
         Assert.Equal([7, LongText], audit.Read<Audit>().Details.Values);
         Assert.Equal([7L, LongText], audit.Read<PlainAudit>().Details.Values); // MessagePack keeps no width of a number
@@ -144,9 +144,9 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         await using var silo = await StartAsync(_directory);
 
-        var circle = Assert.IsType<Circle>(await silo.Node.Store.GetAsync<Shape>("named", Token));
+        var circle = Assert.IsType<Circle>(await silo.Node.Store.Unrestricted.GetAsync<Shape>("named", Token));
         Assert.Equal((2, Unzoned, DateTimeKind.Unspecified), (circle.Radius, circle.Drawn, circle.Drawn.Kind));
-        Assert.Equal(3, (await silo.Node.Store.GetAsync<Shelf>("both", Token))!.Counts["TEA"]);
+        Assert.Equal(3, (await silo.Node.Store.Unrestricted.GetAsync<Shelf>("both", Token))!.Counts["TEA"]);
         await silo.States.ReadStateAsync("cart", LongKey, cart, Token);
         Assert.Equal(["book"], cart.State);
     }
@@ -183,7 +183,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
             await silo.Node.Store.ImportAsync(backup, Token);
         }
 
-        await Awaiting.UntilAsync(async () => await silo.Node.Store.ListAsync("orleans/streams/", Token) is []);
+        await Awaiting.UntilAsync(async () => await silo.Node.Store.Unrestricted.ListAsync("orleans/streams/", Token) is []);
         foreach (var reader in Enumerable.Range(0, StoredEvents.Streams).Select(static key => $"{key}").Append("reader"))
         {
             var arrived = events.Arrived.Where(line => line.StartsWith($"{reader} ", StringComparison.Ordinal));
@@ -192,10 +192,10 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         if (!isBackup)
         {
-            await Awaiting.UntilAsync(async () => await silo.Node.Store.ListAsync("orleans/state/PubSubStore/", Token) is [_]); // the explicit one
+            await Awaiting.UntilAsync(async () => await silo.Node.Store.Unrestricted.ListAsync("orleans/state/PubSubStore/", Token) is [_]); // the explicit one
         }
 
-        Assert.Equal(new(StoredEvents.Urgency.High), await silo.Node.Store.GetAsync<StoredEvents.Ticket>("ticket", Token));
+        Assert.Equal(new(StoredEvents.Urgency.High), await silo.Node.Store.Unrestricted.GetAsync<StoredEvents.Ticket>("ticket", Token));
     }
 
     private sealed record PlainShelf(Dictionary<string, int> Counts);

@@ -48,7 +48,7 @@ public sealed class SubscriberListTests : IDisposable
 
         await PublishAsync(silo, 0);
 
-        await Awaiting.UntilAsync(async () => await silo.Node.Store.ListAsync("orleans/streams/", Token) is []);
+        await Awaiting.UntilAsync(async () => await silo.Node.Store.Unrestricted.ListAsync("orleans/streams/", Token) is []);
         Assert.Equal((1, 0), (counts.Read("unsubscribed"), counts.Read("delivered")));
     }
 

@@ -29,9 +29,9 @@ public sealed class ConstructorProofTests(StateStorage storage) : IClassFixture<
     public void Constructor_is_proven_if_it_only_stores(Type type, bool expected)
     {
         var constructor = Assert.Single(type.GetConstructors(BindingFlags.Instance | BindingFlags.Public));
-        var members = constructor.GetParameters().Select(parameter => ValueLayout.Of(type).Find(char.ToUpperInvariant(parameter.Name![0]) + parameter.Name[1..]));
+        var names = constructor.GetParameters().Select(static parameter => char.ToUpperInvariant(parameter.Name![0]) + parameter.Name[1..]);
 
-        Assert.Equal(expected, ConstructorProof.OnlyStores(constructor, [.. members]));
+        Assert.Equal(expected, ConstructorProof.OnlyStores(constructor, [.. names.Select(ValueLayout.Of(type).Find)]));
     }
 
     [Theory]

@@ -82,7 +82,8 @@ public sealed class HarmlessCheckTests(StateStorage storage) : IClassFixture<Sta
     [Fact]
     public async Task Counters_of_another_thread_fail_no_write()
     {
-        var state = new Carrying<(ConcurrentDictionary<string, long> Hits, ConcurrentQueue<int> Waiting, Mail Owner)>((new(StringComparer.Ordinal), [], new("a")));
+        var state = new Carrying<(ConcurrentDictionary<string, long> Hits, ConcurrentQueue<int> Waiting, Mail Owner)>(
+            (new(StringComparer.Ordinal), [], new("a")));
         using var end = new CancellationTokenSource();
         var counting = Task.Factory.StartNew(Count, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -17,7 +17,10 @@ public sealed class SurveySampleTests(StateStorage storage) : IClassFixture<Stat
 
     [Theory]
     [InlineData(WriteWay.State, $"{Bookkeeping} {BeyondJson}", "shared-list")]
-    [InlineData(WriteWay.EntryOfSilo, $"{Bookkeeping} bit-array lazy-list lazy-tags list-without-id priority-queue text-builder", "current-item list-and-index shared-list")]
+    [InlineData(
+        WriteWay.EntryOfSilo,
+        $"{Bookkeeping} bit-array lazy-list lazy-tags list-without-id priority-queue text-builder",
+        "current-item list-and-index shared-list")]
     public async Task Samples_return_equal(WriteWay way, string refused, string withSharedObjects)
     {
         var outcomes = await JudgeAsync(way, SurveySample.All);

@@ -7,7 +7,6 @@ using Gossip.Tests;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Samples;
 using Xunit;
@@ -27,8 +26,8 @@ public sealed class SourceGuardTests
         await using var cluster = new KeyedCluster { Key = null };
         var silo = await cluster.AddSiloAsync(configure: static silo => silo.AddGossip(static options => options.AllowedNetworks.Add("127.0.0.0/9")));
 
-        Assert.Equal([true, true, true], await TryPortsAsync(silo, static () => From("127.0.0.1")));
-        Assert.Equal([false, false, false], await TryPortsAsync(silo, static () => From("127.200.0.1")));
+        Assert.Equal((true, true, true), await TryPortsAsync(silo, static () => From("127.0.0.1")));
+        Assert.Equal((false, false, false), await TryPortsAsync(silo, static () => From("127.200.0.1")));
     }
 
     [Theory]
@@ -40,8 +39,8 @@ public sealed class SourceGuardTests
         await using var cluster = new KeyedCluster { Key = null };
         var silo = await cluster.AddSiloAsync(level);
 
-        Assert.Equal([true, true, true], await TryPortsAsync(silo, static () => From("127.0.0.1")));
-        Assert.Equal([false, reachesOrleans, reachesOrleans], await TryPortsAsync(silo, static () => OtherUser.Open(SocketType.Stream)));
+        Assert.Equal((true, true, true), await TryPortsAsync(silo, static () => From("127.0.0.1")));
+        Assert.Equal((false, reachesOrleans, reachesOrleans), await TryPortsAsync(silo, static () => OtherUser.Open(SocketType.Stream)));
     }
 
     [Theory]
@@ -60,9 +59,9 @@ public sealed class SourceGuardTests
         {
             silo.Configure<EndpointOptions>(options =>
                 (options.AdvertisedIPAddress, options.SiloPort, options.GatewayPort) = (IPAddress.Parse(address), FreePorts.FindConsecutive(1), 0));
-            silo.UseGossipClustering(options =>
+            silo.UseGossipClustering((GossipClusteringOptions options) =>
             {
-                options.Tls = new() { Certificate = certificate, TrustedCertificates = { certificate } };
+                options.Tls = new() { CertificateSelector = () => certificate, AuthoritiesSelector = () => [certificate] };
                 options.GrainConnections = cure == "open" ? GrainConnections.Open : null;
                 Array.ForEach(cure == "key" ? [GossipKeys.Generate()] : Array.Empty<string>(), options.EncryptionKeys.Add);
             });
@@ -70,7 +69,7 @@ public sealed class SourceGuardTests
         });
         using var host = builder.Build();
 
-        var error = Record.Exception(host.Services.GetRequiredService<IStartupValidator>().Validate);
+        var error = Record.Exception(host.Services.GetServices<IConfigurationValidator>().OfType<SiloClusteringValidator>().Single().ValidateConfiguration);
 
         Assert.Equal(isValid, error?.Message.Contains("Tls does not protect Orleans' silo port", StringComparison.Ordinal) != true);
     }
@@ -82,11 +81,12 @@ public sealed class SourceGuardTests
         return socket;
     }
 
-    private static Task<bool[]> TryPortsAsync(IHost silo, Func<Socket> open)
+    private static async Task<(bool Node, bool Silo, bool Gateway)> TryPortsAsync(IHost silo, Func<Socket> open)
     {
         var details = silo.Get<ILocalSiloDetails>();
         IPEndPoint[] ports = [silo.Get<GossipNode>().View.Local.Address, details.SiloAddress.Endpoint, details.GatewayAddress.Endpoint];
-        return Task.WhenAll(ports.Select(port => IsAdmittedAsync(open, port)));
+        var admitted = await Task.WhenAll(ports.Select(port => IsAdmittedAsync(open, port)));
+        return (admitted[0], admitted[1], admitted[2]);
     }
 
     /// <summary>Each port closes a refused connection at once. It waits for the first message of another, or sends its own.</summary>

@@ -32,7 +32,9 @@ internal sealed class CopyCheck(Type type, ComparisonRules rules, Func<ReadOnlyM
     }
 
     private static string CauseOf(Exception error) =>
-        error.InnerException is { } inner && !error.Message.Contains(inner.Message, StringComparison.Ordinal) ? $"{error.Message} {inner.Message}" : error.Message;
+        error.InnerException is { } inner && !error.Message.Contains(inner.Message, StringComparison.Ordinal)
+            ? $"{error.Message} {inner.Message}"
+            : error.Message;
 
     private Difference? FindDifference(object? value, ReadOnlyMemory<byte> written)
     {

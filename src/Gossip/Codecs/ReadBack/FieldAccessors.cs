@@ -16,7 +16,9 @@ internal static class FieldAccessors
             && !byExclusion[false].Where(static getter => getter.IsPublic).SelectMany(Instruction.AllOf).Any(step => step.Names(field));
     }
 
-    /// <summary>Gets what may have filled a cache: the getters that a serializer runs, and each other getter, hash code or text that assigns the field.</summary>
+    /// <summary>
+    /// Gets what may have filled a cache: the getters that a serializer runs, and each other getter, hash code or text that assigns the field.
+    /// </summary>
     public static MethodInfo[] FillersOf(FieldInfo field, Type owner)
     {
         var properties = owner.GetProperties(ValueLayout.Declared & ~BindingFlags.DeclaredOnly).Union(field.DeclaringType!.GetProperties(ValueLayout.Declared));

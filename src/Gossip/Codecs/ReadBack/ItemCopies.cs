@@ -46,8 +46,9 @@ internal sealed class ItemCopies(object collection, List<object?> copies, Type e
         _ => ValueLayout.Of(part.GetType()) switch
         {
             { IsEquatable: true } => part.GetHashCode(),
-            { IsCollection: false } layout when depth < MaxHashDepth =>
-                layout.State.Where(static member => member.IsDirect).Aggregate(0, (hash, member) => HashCode.Combine(hash, HashOf(member.Get(part), depth + 1))),
+            { IsCollection: false } layout when depth < MaxHashDepth => layout.State
+                .Where(static member => member.IsDirect)
+                .Aggregate(0, (hash, member) => HashCode.Combine(hash, HashOf(member.Get(part), depth + 1))),
             _ => 0,
         },
     };

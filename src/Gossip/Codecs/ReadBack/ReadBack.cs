@@ -48,7 +48,9 @@ internal sealed class ReadBack(CodecContracts contracts)
         return harmless is null ? null : Secrets.FindFirst(check.Layouts, layout => layout.Secrets.FindByName(harmless));
     }
 
-    /// <summary>The reader of an object chooses the type, so the value's own one is the test. Returns null if there is no reader for that, or no value.</summary>
+    /// <summary>
+    /// The reader of an object chooses the type, so the value's own one is the test. Returns null if there is no reader for that, or no value.
+    /// </summary>
     private Type? FindReadType<T>(T value)
     {
         if (value is null)

@@ -16,7 +16,8 @@ internal sealed class Secrets
         MemberInfo[] all =
             [layout.Type, .. layout.Type.GetMembers(BindingFlags.Instance | BindingFlags.Public).Where(static member => !MemberMarks.IsExcluded(member))];
         _type = layout.Type;
-        HasOnlyOtherConverter = all.Where(static member => MemberMarks.JsonConverter(member) is null).Select(MemberMarks.OtherConverter).Any(MemberMarks.MayHide);
+        var withoutOwn = all.Where(static member => MemberMarks.JsonConverter(member) is null);
+        HasOnlyOtherConverter = withoutOwn.Select(MemberMarks.OtherConverter).Any(MemberMarks.MayHide);
         _hasConverter = HasOnlyOtherConverter || all.Select(MemberMarks.JsonConverter).Any(MemberMarks.MayHide);
         _withheldWithId = layout.Members.Where(static member => member.HasId).FirstOrDefault(static member => MemberMarks.IsWithheld(member.Info));
     }
@@ -58,6 +59,7 @@ internal sealed class Secrets
             return null;
         }
 
-        return $"{_type.Name} has a JSON converter, which Orleans' serializer does not use. {DeclareHarmless} Otherwise store that part under a key of its own.";
+        return $"{_type.Name} has a JSON converter, which Orleans' serializer does not use. {DeclareHarmless} "
+            + "Otherwise store that part under a key of its own.";
     }
 }

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace Gossip.Hosting;
 
-/// <summary>Finds variables that are an option but for their separators, such as <c>Gossip_AllowedNetworks</c>. They are in no section, so nothing reads them.</summary>
+/// <summary>
+/// Finds variables that are an option but for their separators, such as <c>Gossip_AllowedNetworks</c>. They are in no section, so nothing reads them.
+/// </summary>
 internal static class WrongSeparators
 {
     public static IEnumerable<(string Key, string Meant)> Find(IConfiguration configuration)

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Messaging;
 
-/// <summary>Each of <see cref="OutboundCalls"/> inside the host's outgoing filters. Its closures are thus allocated only where there are such filters.</summary>
+/// <summary>
+/// Each of <see cref="OutboundCalls"/> inside the host's outgoing filters. Its closures are thus allocated only where there are such filters.
+/// </summary>
 internal sealed class FilteredCalls(OutboundCalls calls, ILogger logger)
 {
     public ValueTask<SendResult> SendAsync(FilteredMessage message, Target target, int type, SendOptions? options, CancellationToken token)

@@ -152,11 +152,6 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
         return isOwn;
     }
 
-    [LoggerMessage(132, LogLevel.Warning,
-        "The process at {Address} was refused. This node has no key, and runs as {OwnUser} in a user namespace, which shows all users outside it with that id. "
-        + "Give both the same Gossip:EncryptionKeys, or run this node as another user of its namespace.")]
-    private static partial void LogUnmappedUser(ILogger logger, IPEndPoint address, uint ownUser);
-
     [LoggerMessage(130, LogLevel.Warning,
         "The process at {Address} was refused, because it runs as the user {User}. This node has no key, so it serves only root and the user {OwnUser}. "
         + "To connect the two, give both the same Gossip:EncryptionKeys, or run them as one user.")]
@@ -165,4 +160,9 @@ internal sealed partial class UserGate(uint ownUser, TimeProvider time, ILogger 
     [LoggerMessage(131, LogLevel.Warning,
         "This system does not show the users of its sockets in /proc/self/net, so each local user can use this node. Set Gossip:EncryptionKeys.")]
     private static partial void LogUsersUnknown(ILogger logger);
+
+    [LoggerMessage(134, LogLevel.Warning,
+        "The process at {Address} was refused. This node has no key, and runs as {OwnUser} in a user namespace, which shows all users outside it with that id. "
+        + "Give both the same Gossip:EncryptionKeys, or run this node as another user of its namespace.")]
+    private static partial void LogUnmappedUser(ILogger logger, IPEndPoint address, uint ownUser);
 }

@@ -36,10 +36,10 @@ internal static class EngineState
         var fields = new List<FieldInfo>();
         for (var level = of; level is not null && level != typeof(object); level = level.BaseType)
         {
-            // The acceptors that do not answer influence the choice of voters, but no vote.
+            // The acceptors that do not answer, or stay behind, influence the choice of voters and the reports, but no vote.
             fields.AddRange(
                 level.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
-                    .Where(field => field.FieldType != typeof(AcceptorResponses)));
+                    .Where(field => field.FieldType != typeof(AcceptorResponses) && field.FieldType != typeof(Confirmations)));
         }
 
         return [.. fields];

@@ -129,7 +129,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
             return true;
         }
 
-        if (field.FieldType == typeof(AcceptorResponses))
+        if (field.FieldType == typeof(AcceptorResponses) || field.FieldType == typeof(Confirmations))
         {
             return false; // it only influences the choice of voters, and the proposer never reads it
         }
