@@ -54,7 +54,7 @@ public sealed class FolderTests : IDisposable
         var ending = tool.WaitForExitAsync();
         await Task.WhenAny(ending, Task.Delay(mustSucceed ? Timeout.InfiniteTimeSpan : RunningTime));
         var hasFailed = mustSucceed && await ending != ExitCode.Success;
-        string[] refusals = ["BindAddress is loopback", "is not an option", "No member", "AllowPlaintext"];
+        string[] refusals = ["BindAddress is loopback", "is not an option", "member of cluster", "AllowPlaintext"];
         var isRefused = refusals.Any(text => tool.Output.Contains(text, StringComparison.Ordinal));
         return hasFailed || isRefused ? $"{string.Join(' ', command)}: {tool.Output}" : null;
     }

@@ -82,7 +82,7 @@ public sealed class SettingsTests : IDisposable
             [
                 "Gossip__ClusterNam in the environment is not an option, and has no effect. Did you mean Gossip:ClusterName?",
                 "Orleans__Clustering__EncryptionKey in the environment is not an option, and has no effect. Did you mean Orleans:Clustering:EncryptionKeys?",
-                "Gossip_Profile in the environment is not an option. Did you mean Gossip__Profile, with double underscores?",
+                "Gossip_Profile in the environment is not an option, and has no effect. Did you mean Gossip__Profile, with double underscores?",
             ],
             SpellingCheck.Run(application).Select(static finding => finding.Text));
     }

@@ -19,7 +19,7 @@ public sealed class UserNamespaceTests
         Skipping.Unless(await attempt.WaitForExitAsync() == 0, "This system allows no user namespace.");
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.FindConsecutive(1));
         var tool = typeof(GossipCommand).Assembly.Location;
-        string[] agent = [tool, "agent", "--cluster", $"{Guid.NewGuid()}", "--option", $"BindAddress={address}"];
+        string[] agent = [tool, "agent", "--verbose", "--cluster", $"{Guid.NewGuid()}", "--option", $"BindAddress={address}"];
         await using var node = TestProcess.Start("unshare", ["--user", "dotnet", .. agent]);
         await node.WhenAsync($"{address}");
 

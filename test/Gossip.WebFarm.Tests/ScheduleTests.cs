@@ -92,7 +92,7 @@ public sealed class ScheduleTests
             Parse("*/5 * * * * *", new() { Missed = MissedOccurrences.RunAll }),
             (occurrence, _) => Task.Run(() => runs.Enqueue((node.Key, occurrence)), CancellationToken.None),
             node.Value.Locks,
-            node.Value.Store,
+            node.Value.Store.Unrestricted,
             pool,
             meter,
             NullLogger.Instance,

@@ -80,7 +80,8 @@ internal sealed class GossipSide : Side
         // Entries as small as reminders, which cost the most memory for their size. No share may fill the store alone. Some lie between the measured keys.
         const int EntryBytes = 175, Overhead = 48;
         var count = settings.System == SystemName.GossipFull ? (FullBytes - (Keys.Length * (Overhead + Keys[^1].Length + Value.Length))) / EntryBytes : 0;
-        await Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(StoreTransaction.MaxCount), async (numbers, token) => await _node.Store.CommitAsync(
+        var store = _node.Store.Unrestricted;
+        await Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(StoreTransaction.MaxCount), async (numbers, token) => await store.CommitAsync(
             changes => Array.ForEach(numbers, number =>
             {
                 var key = $"{((number % 4) switch { 0 => Key(number / 4), 1 => "orleans/state", _ => "orleans/reminders" })}/{number:D64}";

@@ -26,7 +26,8 @@ internal static class GrainJobs
                 CancellationToken.None));
             await table.ReadRows(0, 0, CancellationToken.None);
         });
-        await StoreJobs.ClearAsync(site, "orleans/reminders/");
+        var rows = (await table.ReadRows(0, 0, CancellationToken.None)).Reminders;
+        await ManyAsync(rows.Count, i => table.RemoveRow(rows[i].GrainId, rows[i].ReminderName, rows[i].ETag!, CancellationToken.None));
         return cost;
     }
 

@@ -32,7 +32,7 @@ internal static class StoreJobs
         return cost;
     }
 
-    public static async Task ClearAsync(Site site, string prefix)
+    private static async Task ClearAsync(Site site, string prefix)
     {
         foreach (var part in (await site.Server.Store.ListAsync(prefix)).Chunk(StoreTransaction.MaxCount))
         {

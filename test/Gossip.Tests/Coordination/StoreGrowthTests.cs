@@ -96,7 +96,7 @@ public sealed class StoreGrowthTests
             Assert.Equal(53 * MiB, Measure(cluster[name], "gossip.store.max.size", "grain-state"));
         }
 
-        var cache = new StoreCache(cluster["measured-voter"].Store, cluster.Time);
+        var cache = new StoreCache(cluster["measured-voter"].Store.Unrestricted, cluster.Time);
         for (var i = 0; i < 5; i++)
         {
             await cluster.RunAsync(cache.SetAsync($"{i}", new byte[MiB - 24], new(), Token), Token);
@@ -110,7 +110,7 @@ public sealed class StoreGrowthTests
         var value = new byte[size];
         for (var i = 0; i < count; i++)
         {
-            await cluster.RunAsync(cluster[node].Store.SetAsync($"{prefix}{i}", value, Token), Token);
+            await cluster.RunAsync(cluster[node].Store.Unrestricted.SetAsync($"{prefix}{i}", value, Token), Token);
         }
     }
 

@@ -42,7 +42,7 @@ public sealed class StoreCacheTests
     {
         var time = new TestClock();
         var user = new MemoryUser(_cluster);
-        var cache = new StoreCache(user.Store, time);
+        var cache = new StoreCache(user.Store.Unrestricted, time);
         var start = time.GetUtcNow();
         await cache.SetAsync("a", [1, 2], new() { SlidingExpiration = TimeSpan.FromMinutes(10), AbsoluteExpiration = start.AddMinutes(15) }, Token);
         Assert.Equal(TimeSpan.FromMinutes(11), Left());

@@ -46,6 +46,18 @@ public sealed class UserGateTests
     }
 
     [Fact]
+    public async Task Connection_of_another_user_is_closed()
+    {
+        await using var cluster = new LocalCluster();
+        var node = await cluster.AddAsync();
+        using var stranger = OtherUser.Open(SocketType.Stream);
+
+        await stranger.ConnectAsync(node.View.Local.Address, Token);
+
+        Assert.Equal(0, await stranger.ReceiveAsync(new byte[1]).InTime());
+    }
+
+    [Fact]
     public async Task Listener_of_another_user_gets_no_byte()
     {
         using var log = new LogLines();

@@ -31,16 +31,16 @@ public sealed class DataDirectoriesPageTests
         await struck.LaunchAsync(release);
         await silos.WaitForHealthAsync();
 
-        // A write needs only two disks. With one silo down, the survivor's is among them, although it has lagged.
-        await struck[0].CrashAsync();
-        await silos[2].ExpectAsync(Verb.Increment, 2);
-        await struck[1].CrashAsync();
+        // A silo that is still healthy after the 10 s that a voter may lag has each write from before them.
+        await Task.Delay(TimeSpan.FromSeconds(12), TestContext.Current.CancellationToken);
+        await silos.WaitForHealthAsync();
+        await struck.CrashAsync();
         Array.ForEach(struck, static silo => silo.MoveDataAway());
         await struck.LaunchAsync(release);
         await WaitForHealthTextAsync(silos[2], "volumes are mounted");
         await silos[2].RunToolAsync("table", "recover", "--yes");
         await silos.WaitForHealthAsync();
-        await silos[0].ExpectAsync(Verb.Increment, 3);
+        await silos[0].ExpectAsync(Verb.Increment, 2);
         await silos[0].ExpectAsync(Verb.CountReminders, ShopProtocol.Grains);
     }
 

@@ -85,7 +85,7 @@ public sealed class CallFilterTests
     }
 
     [Fact]
-    public async Task Identity_that_the_silo_gives_its_own_calls_admits_no_message()
+    public async Task Identity_that_the_silo_gives_its_own_calls_admits_no_message_of_another_silo()
     {
         await using var cluster = new DatabaseCluster(Database.Redis);
         var silo = await cluster.AddSiloAsync(static silo => silo.AddGossip()
@@ -95,12 +95,16 @@ public sealed class CallFilterTests
                 RequestContext.Set("user", "the silo");
                 return call.Invoke();
             }));
-        var node = silo.Get<GossipNode>();
-        node.Messages.HandleRequest<bool, bool>(static (flag, _, _) => new(flag));
+        var own = silo.Get<GossipNode>().Messages;
+        own.HandleRequest<bool, bool>(static (flag, _, _) => new(flag));
+        var other = await cluster.AddSiloAsync(static silo => silo.AddGossip());
+        await Awaiting.UntilAsync(() => other.Get<GossipSilos>().NodeOf(silo.Address()) is not null);
 
-        var refusal = await Assert.ThrowsAsync<RemoteHandlerException>(() => node.Messages.RequestAsync<bool, bool>(Target.Silos(), true, null, Token));
+        var refusal = await Assert.ThrowsAsync<RemoteHandlerException>(
+            () => other.Get<GossipNode>().Messages.RequestAsync<bool, bool>(Target.Silo(silo.Address()), true, null, Token));
 
         Assert.Equal("No user.", refusal.RemoteMessage);
+        Assert.True(await own.RequestAsync<bool, bool>(Target.Silo(silo.Address()), true, null, Token));
     }
 
     [Fact]

@@ -161,7 +161,7 @@ public sealed class StreamSetupTests
 
         await cluster.Client.GetGrain<IExplicitReader>("r").SubscribeAsync("s");
 
-        Assert.Empty(await cluster.Service<GossipStore>(cluster.Test.Silos[0]).ListAsync("orleans/state/", Token));
+        Assert.Empty(await cluster.Service<GossipStore>(cluster.Test.Silos[0]).Unrestricted.ListAsync("orleans/state/", Token));
     }
 
     [Fact]

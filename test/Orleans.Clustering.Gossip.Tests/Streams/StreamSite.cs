@@ -36,7 +36,7 @@ internal sealed class StreamSite : IAsyncDisposable, IStreamFailureHandler
     public IStreamSubscriptionManager Subscriptions => Cluster.Service<IStreamSubscriptionManagerAdmin>(Cluster.Test.Silos[0])
         .GetStreamSubscriptionManager(StreamSubscriptionManagerType.ExplicitSubscribeOnly);
 
-    public GossipStore Store => Cluster.Service<GossipStore>(Cluster.Test.Silos[0]);
+    public GossipStore Store => Cluster.Service<GossipStore>(Cluster.Test.Silos[0]).Unrestricted;
 
     public GossipNode Node => Cluster.Service<GossipNode>(Cluster.Test.Silos[0]);
 

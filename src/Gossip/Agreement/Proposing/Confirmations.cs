@@ -23,13 +23,16 @@ internal sealed class Confirmations
     private readonly Dictionary<AcceptorId, ulong> _acceptedTags = [];
     private readonly Dictionary<AcceptorId, Instant> _absentAt = [];
     private long _changes;
+    private int _proposedChanges;
     private Instant _lastRoundAt;
     private Instant _announcedAt;
 
     /// <summary>The voters that have been behind for <see cref="MaxLag"/>. It stays the same array until they are announced anew.</summary>
     public ImmutableArray<VoterLag> Lags { get; private set; } = [];
 
-    public void OnChosen(Instant now, ulong tag, int changes)
+    public void OnProposed(int changes) => _proposedChanges = changes;
+
+    public void OnChosen(Instant now, ulong tag)
     {
         if (_spans is [.., var last] && now - last.Start < SpanLength)
         {
@@ -46,7 +49,7 @@ internal sealed class Confirmations
             _spans.RemoveAt(1);
         }
 
-        _changes += changes;
+        _changes += _proposedChanges;
         _lastRoundAt = now;
     }
 

@@ -15,12 +15,14 @@ internal sealed class UserCheck(Socket socket, ILinkOpening opening, UserGate us
 
     public async ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken)
     {
-        var answer = new TaskCompletionSource<bool>();
-        Waiting.Value.Add(() => Check(answer, cancellationToken), CancellationToken.None);
-        await Strand.Current(scheduler).Resume(answer.Task, cancellationToken).ConfigureAwait(false);
-        if (!await answer.Task.ConfigureAwait(false))
+        try
         {
-            throw new IOException("The connection is not of this user or root.");
+            await RequireAdmittedAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            opening.Dispose();
+            throw;
         }
 
         return await opening.OpenAsync(cancellationToken).ConfigureAwait(false);
@@ -40,6 +42,17 @@ internal sealed class UserCheck(Socket socket, ILinkOpening opening, UserGate us
             {
                 check();
             }
+        }
+    }
+
+    private async Task RequireAdmittedAsync(CancellationToken cancellationToken)
+    {
+        var answer = new TaskCompletionSource<bool>();
+        Waiting.Value.Add(() => Check(answer, cancellationToken), CancellationToken.None);
+        await Strand.Current(scheduler).Resume(answer.Task, cancellationToken).ConfigureAwait(false);
+        if (!await answer.Task.ConfigureAwait(false))
+        {
+            throw new IOException("The connection is not of this user or root.");
         }
     }
 
