@@ -93,13 +93,13 @@ public sealed class StarvedPoolTests
         using var held = nodes[1].Locks.TryAcquire("job", Patience, cancellationToken: Token)!;
 
         // More than a socket's buffers take at once.
-        var (cache, value) = (new StoreCache(nodes[2].Store, TimeProvider.System), new byte[60_000]);
+        var (cache, value) = (new StoreCache(nodes[2].Store.Unrestricted, TimeProvider.System), new byte[60_000]);
         for (var i = 0; i < 40; i++)
         {
             cache.Set($"{i}", value, new DistributedCacheEntryOptions());
         }
 
-        Assert.Equal(value, new StoreCache(nodes[3].Store, TimeProvider.System).Get("39"));
+        Assert.Equal(value, new StoreCache(nodes[3].Store.Unrestricted, TimeProvider.System).Get("39"));
         Assert.All(nodes[..3], static node => Assert.Equal(3, node.View.Present.Count()));
 
         // A posted message waits for the pool, until a later one takes it along. So the statuses of the cache's package get through.

@@ -55,7 +55,7 @@ public sealed class StarvedStoreTests
     {
         await using var cluster = NewCluster();
         var node = await AddVoterAsync(cluster);
-        var cache = new StoreCache(node.Store, TimeProvider.System);
+        var cache = new StoreCache(node.Store.Unrestricted, TimeProvider.System);
 
         await StarvedPool.DuringAsync(() =>
         {

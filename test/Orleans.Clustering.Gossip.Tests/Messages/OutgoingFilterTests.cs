@@ -99,6 +99,25 @@ public sealed class OutgoingFilterTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Posts_behind_a_waiting_filter_are_bounded_and_all_arrive()
+    {
+        var to = (await AddReceiversAsync(count: 1))[0].Id;
+        var open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var sender = await _cluster.AddSiloAsync(configure: silo => silo.AddOutgoingGrainCallFilter(async call =>
+        {
+            await (call.Grain is IMessageGateGrain ? open.Task : Task.CompletedTask);
+            await call.Invoke();
+        }));
+        var text = new string('x', 10_000);
+
+        var accepted = Enumerable.Range(0, 10_000).TakeWhile(_ => sender.Get<GossipNode>().Messages.TryPost(to, text)).Count();
+        open.SetResult();
+
+        Assert.InRange(accepted, 500, 1000);
+        await Awaiting.UntilAsync(() => _handled.Count == accepted);
+    }
+
+    [Fact]
     public async Task Filter_that_sends_for_each_call_does_not_see_its_own_message()
     {
         var to = (await AddReceiversAsync(count: 1))[0].Id;

@@ -63,7 +63,7 @@ public sealed class JsonCodec : IMessageCodec, IContractCodec
         }
     }
 
-    private JsonContracts ContractsOf(JsonTypeInfo root) => _contracts.GetValue(root.Options, _ => new(root));
+    private JsonContracts ContractsOf(JsonTypeInfo root) => _contracts.GetOrAdd(root.Options, static (_, root) => new(root), root);
 
     private static JsonTypeInfo<T> GetRequiredContract<T>(JsonTypeInfo<T>? contract) => PayloadContracts.Complete(contract
         ?? throw new PayloadException($"{typeof(T)} has no contract. Register it with a JsonTypeInfo<{typeof(T).Name}>."));

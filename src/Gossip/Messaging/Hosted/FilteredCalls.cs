@@ -7,6 +7,8 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class FilteredCalls(OutboundCalls calls, ILogger logger)
 {
+    private readonly FilteredPosts _posts = new(calls, logger);
+
     public ValueTask<SendResult> SendAsync(FilteredMessage message, Target target, int type, SendOptions? options, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(target);
@@ -21,31 +23,5 @@ internal sealed class FilteredCalls(OutboundCalls calls, ILogger logger)
         FilteredMessage message, Target target, int type, Func<MessagePayload, TReply> decode, RequestOptions? options, CancellationToken token) =>
         message.GatherAsync((payload, end) => calls.GatherAsync(target, type, payload, decode, options, end), token);
 
-    /// <summary>A post cannot wait for a filter, so only the log learns what happens after one has awaited.</summary>
-    public bool TryPost(FilteredMessage message, NodeId to, int type)
-    {
-        var posting = message.SendAsync<bool>(payload => new(calls.TryPost(to, type, payload)), CancellationToken.None);
-        if (posting.IsCompleted)
-        {
-            return posting.Result;
-        }
-
-        _ = ReportAsync(posting, type);
-        return true;
-    }
-
-    private async Task ReportAsync(ValueTask<bool> posting, int type)
-    {
-        try
-        {
-            if (!await posting.ConfigureAwait(false))
-            {
-                logger.FilteredPostDropped(MessageTypeNames.Describe(type), error: null);
-            }
-        }
-        catch (Exception e)
-        {
-            logger.FilteredPostDropped(MessageTypeNames.Describe(type), e);
-        }
-    }
+    public bool TryPost(FilteredMessage message, NodeId to, int type) => _posts.TryPost(message, to, type);
 }

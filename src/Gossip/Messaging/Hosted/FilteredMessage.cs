@@ -12,6 +12,8 @@ internal sealed class FilteredMessage(IMessageHost host, object? message, Messag
 {
     public string? Topic { get; init; }
 
+    public int Size => payload.Size;
+
     public static FilteredMessage Of<T>(IMessageHost host, T message, MessagePayload payload, MessageTypeRegistry types, string? topic = null) =>
         new(host, message, payload.Copy(), changed => Encode(FilteredHandler.Cast<T>(changed, "message"), types, topic)) { Topic = topic };
 
