@@ -179,7 +179,12 @@ internal sealed class ChangeLog
         return (count, startVersion, bytes);
     }
 
-    private StoredChange[] ListAdded() => Added.IsEmpty ? [] : [.. Added.Reverse()];
+    private StoredChange[] ListAdded()
+    {
+        StoredChange[] added = Added.IsEmpty ? [] : [.. Added];
+        Array.Reverse(added);
+        return added;
+    }
 
     private StoredChange At(int index, StoredChange[] added) => index < _changes.Count ? _changes[index] : added[index - _changes.Count];
 

@@ -38,6 +38,35 @@ public sealed class EntryTreeTests
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Entries_within_a_batch_and_after_it_agree_with_a_sorted_dictionary(int seed)
+    {
+        var random = new Random(seed);
+        var store = StoreEntries.Empty;
+        var model = new SortedDictionary<string, StoredEntry>(StringComparer.Ordinal);
+        for (var version = 1; version <= 2000; version++)
+        {
+            var key = KeyOf(random.Next(100));
+            if (random.Next(3) == 0)
+            {
+                model.Remove(key);
+                store = store.Remove(key, version);
+            }
+            else
+            {
+                model[key] = Entry(key, version);
+                store = store.Put(model[key]);
+            }
+
+            store = random.Next(2 * PendingEdits.MaxCount) == 0 ? store.EndBatch() : store;
+            var sought = KeyOf(random.Next(100));
+            Assert.Same(model.GetValueOrDefault(sought), store.Find(sought));
+            Assert.True(model.Values.SequenceEqual(store.List(""), ReferenceEqualityComparer.Instance));
+        }
+    }
+
     [Fact]
     public void Edits_since_an_equal_tree_that_shares_nothing_are_only_the_differences()
     {

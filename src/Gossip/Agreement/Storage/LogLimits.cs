@@ -10,6 +10,11 @@ internal readonly struct LogLimits(long minBytes, long checkpointBytes, bool isL
 
     private const int StallFactor = 2;
 
+    /// <summary>
+    /// A large checkpoint writes the whole store and its change log, and flushes several files. So it waits for this multiple of the default least size.
+    /// </summary>
+    private const int LargeLogFactor = 16;
+
     /// <summary>How many times longer a byte of small writes takes to replay than a byte of a checkpoint takes to read. Measured: 4 to 7.</summary>
     private const int ReplayCost = 6;
 
@@ -24,7 +29,8 @@ internal readonly struct LogLimits(long minBytes, long checkpointBytes, bool isL
     {
         get
         {
-            var floor = isLarge ? minBytes : Math.Clamp(SmallLogFactor * checkpointBytes, minBytes, MaxSmallLogs * minBytes);
+            var largeFloor = minBytes < DefaultMinBytes ? minBytes : LargeLogFactor * minBytes;
+            var floor = isLarge ? largeFloor : Math.Clamp(SmallLogFactor * checkpointBytes, minBytes, MaxSmallLogs * minBytes);
             return Math.Max(floor, checkpointBytes);
         }
     }

@@ -149,6 +149,8 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
             return EditLeaf(node, edits);
         }
 
+        var shared = node;
+
         // From the last edit to the first, so that the children that still have edits to come keep their bounds.
         while (!edits.IsEmpty)
         {
@@ -176,7 +178,17 @@ internal sealed class EntryTree : IEnumerable<StoredEntry>
                 }
             }
 
-            node = [.. node.AsSpan(0, index), .. Group(slots), .. node.AsSpan(end)];
+            var replacesOneChild = end == index + 1 && slots.Length is > 0 and <= MaxSlots;
+            if (replacesOneChild)
+            {
+                node = node == shared ? [.. node] : node;
+                node[index] = new Slot(slots[0].Key, slots);
+            }
+            else
+            {
+                node = [.. node.AsSpan(0, index), .. Group(slots), .. node.AsSpan(end)];
+            }
+
             edits = edits[..first];
         }
 

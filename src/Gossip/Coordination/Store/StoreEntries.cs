@@ -12,7 +12,7 @@ internal sealed record StoreEntries
 
     public static StoreEntries Empty { get; } = new();
 
-    public EntryTree Entries { get; private init; } = EntryTree.Empty;
+    public EntryTree Entries => Pending?.ApplyTo(Tree) ?? Tree;
 
     /// <summary>
     /// An index of the entries with a time to live, ordered by expiry time. The index is computed from <see cref="Entries"/>, so it is not stored.
@@ -31,10 +31,15 @@ internal sealed record StoreEntries
 
     public ChangeLog Log { get; init; } = ChangeLog.Empty;
 
+    private EntryTree Tree { get; init; } = EntryTree.Empty;
+
+    /// <summary>The edits since <see cref="EndBatch"/>.</summary>
+    private PendingEdits? Pending { get; init; }
+
     public static int SizeOf(StoredEntry entry) =>
         CoordinationLimits.Overhead + Encoding.UTF8.GetByteCount(entry.Key) + entry.Value.Length + entry.Unknown.Length;
 
-    public StoredEntry? Find(string key) => Entries.Find(key);
+    public StoredEntry? Find(string key) => Pending is not null && Pending.TryFind(key, out var entry) ? entry : Tree.Find(key);
 
     /// <summary>Lists the entries in ordinal order, beginning with the first whose key is not below the given one.</summary>
     public IEnumerable<StoredEntry> From(string key) => Entries.From(key);
@@ -60,10 +65,18 @@ internal sealed record StoreEntries
                 return null;
             }
 
-            loaded = loaded.Replace(Find(edits[i].Key), edits[i].Entry, Entries, Log);
+            loaded = loaded.Replace(Find(edits[i].Key), edits[i].Entry, Tree, Pending, Log);
         }
 
-        return loaded with { Entries = Entries.With(edits) };
+        return loaded with { Tree = Entries.With(edits), Pending = null };
+    }
+
+    /// <summary>Does the work that the changes of a batch share.</summary>
+    public StoreEntries EndBatch()
+    {
+        var settled = Pending is null ? this : this with { Tree = Entries, Pending = null };
+        var log = Log.Trim(settled);
+        return ReferenceEquals(log, Log) ? settled : settled with { Log = log };
     }
 
     /// <summary>Removes the entries whose time to live has ended.</summary>
@@ -117,13 +130,17 @@ internal sealed record StoreEntries
         return overflows ? null : number + amount;
     }
 
-    private StoreEntries Change(StoredChange change, StoredEntry? before) =>
-        Replace(before, change.Entry, Entries.With(new EntryEdit(change.Key, change.Entry)), Log.Add(change, before));
+    private StoreEntries Change(StoredChange change, StoredEntry? before)
+    {
+        var (tree, earlier) = Pending?.Count == PendingEdits.MaxCount ? (Entries, null) : (Tree, Pending);
+        return Replace(before, change.Entry, tree, new PendingEdits(new EntryEdit(change.Key, change.Entry), earlier), Log.Add(change, before));
+    }
 
     /// <summary>Updates all that is computed from the entries, for one entry that replaces another. Either may be null.</summary>
-    private StoreEntries Replace(StoredEntry? before, StoredEntry? after, EntryTree entries, ChangeLog log) => this with
+    private StoreEntries Replace(StoredEntry? before, StoredEntry? after, EntryTree tree, PendingEdits? pending, ChangeLog log) => this with
     {
-        Entries = entries,
+        Tree = tree,
+        Pending = pending,
         Log = log,
         Expiring = Reindex(Expiring, before?.Key, before?.Expires.Ticks, after?.Key, after?.Expires.Ticks),
         Bound = Reindex(Bound, before?.Key, before?.BoundTo, after?.Key, after?.BoundTo),
