@@ -8,7 +8,7 @@ public sealed class GrainConnectionCheckTests
     [InlineData("authenticated authenticated", "ok", "They need the key.")]
     [InlineData("encrypted encrypted", "ok", "are encrypted")]
     [InlineData("encrypted authenticated encrypted", "note", "only Authenticated: silo-1.")]
-    [InlineData("open encrypted authenticated open", "note", "are Open or run version 0.13: silo-0, silo-3.")]
+    [InlineData("open encrypted authenticated open", "note", "are Open: silo-0, silo-3.")]
     public void Finding_names_the_silos_that_keep_the_level_low(string levels, string verdict, string text)
     {
         var silos = levels.Split(' ').Select(Silo).ToList();

@@ -7,7 +7,7 @@ namespace Gossip.Agreement;
 /// The information that a node announces by gossip about its storage (where its acceptor keeps its state), its vote and its register. The notice changes when
 /// the voters change, not with every commit.
 /// </summary>
-[WireMessage(Order = [1, 2, 3, 4, 5, 6, 7, 11, 12, 8, 9, 10, 13])]
+[WireMessage(Order = [1, 2, 3, 4, 5, 6, 7, 11, 8, 9, 10, 13]), IgnoredField(12, typeof(int))] // 0.14 still sends it
 internal sealed partial record AgreementNotice
 {
     private const int MaxZoneBytes = 256;
@@ -71,10 +71,6 @@ internal sealed partial record AgreementNotice
     /// <summary>The number of nodes that the bootstrap needs (<c>InitialNodes</c>). 0 if the nodes are listed by address.</summary>
     [Field(11)]
     public int Expect { get; init; }
-
-    /// <summary>Only the last release reads this, and compares it with its <see cref="Expect"/>.</summary>
-    [Field(12)]
-    public int ExpectOf { get; init; }
 
     /// <summary>The register that the node knows. None before the bootstrap.</summary>
     [Field(8, IsOptional = true)]

@@ -66,7 +66,6 @@ internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstr
         InferredBootstrapList = context.FirstVote.InferredId,
         BootstrapIndex = bootstrapper.ActiveVote.OwnIndex,
         Expect = context.Setup.Bootstrap.Expected,
-        ExpectOf = context.Setup.Bootstrap.InitialNodes,
         HistoryId = fields.HistoryId,
         Configuration = voters,
         LostStorageEpoch = fields.LostStorageEpoch,

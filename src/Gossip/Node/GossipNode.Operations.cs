@@ -88,7 +88,7 @@ public sealed partial class GossipNode
     /// <summary>Gets a member's problems for <c>gossip doctor</c>, such as the reasons for which this library's health checks are not Healthy.</summary>
     /// <param name="id">The member.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    /// <returns>The text, which is empty if there are none. Null if the member did not answer, or runs a library version before 0.12.</returns>
+    /// <returns>The text, which is empty if there are none. Null if the member did not answer.</returns>
     /// <exception cref="GossipStateException">The node is not running.</exception>
     internal Task<string?> GetHealthProblemsAsync(NodeId id, CancellationToken cancellationToken = default) =>
         _healthReports.GetHealthProblemsAsync(id, cancellationToken);

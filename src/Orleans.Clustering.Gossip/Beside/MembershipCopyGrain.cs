@@ -15,7 +15,7 @@ internal interface IMembershipCopyGrain : IGrainWithIntegerKey
 [GenerateSerializer, Immutable, Alias("gossip.MembershipCopy")]
 internal sealed record MembershipCopy(SiloAddress Source, long Version, Dictionary<SiloAddress, SiloStatus> Silos)
 {
-    /// <summary>The gossip addresses of the silos, as far as the source knows them. Null from a silo of 0.13.</summary>
+    /// <summary>The gossip addresses of the silos, as far as the source knows them.</summary>
     [Id(0)]
     public Dictionary<SiloAddress, string>? GossipAddresses { get; init; }
 

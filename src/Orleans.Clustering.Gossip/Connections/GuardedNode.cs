@@ -43,7 +43,7 @@ internal sealed class GuardedNode(GossipNode node, IOptions<GossipClusteringOpti
     public static GrainConnections LevelOfSilo(GossipClusteringOptions options, TableMode table) =>
         options.GrainConnections ?? (options.EncryptionKeys.Count > 0 && !table.IsBeside ? GrainConnections.Authenticated : GrainConnections.Open);
 
-    /// <summary>An open silo announces nothing, as a silo of 0.13 does.</summary>
+    /// <summary>An open silo announces nothing.</summary>
     public static void Announce(GossipClusteringOptions options, TableMode table)
     {
         var level = LevelOfSilo(options, table);

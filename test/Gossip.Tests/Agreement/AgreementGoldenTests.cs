@@ -66,16 +66,15 @@ public sealed class AgreementGoldenTests
         {
             ReplicaId = Seat.ReplicaId,
             Expect = 2,
-            ExpectOf = 3,
             Generation = 8,
             ReplicaObservations = [new ReplicaObservation(Seat.ReplicaId, 4, 5, IsDuplicated: true)],
             LostStorageEpoch = 6,
         };
 
-        Assert.Equal(
-            "0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf2a0058026003680872180a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf1004180520017806",
-            Convert.ToHexStringLower(notice.Encode()));
-        Assert.Equal((2, 3, 6L), AgreementNotice.Read(notice.Encode()) is { } read ? (read.Expect, read.ExpectOf, read.LostStorageEpoch) : default);
+        const string Start = "0a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf2a005802";
+        const string End = "680872180a10a0a1a2a3a4a5a6a7a8a9aaabacadaeaf1004180520017806";
+        Assert.Equal(Start + End, Convert.ToHexStringLower(notice.Encode()));
+        Assert.Equal(notice.Encode(), AgreementNotice.Read(Convert.FromHexString($"{Start}6003{End}"))!.Encode()); // with the field 12 of 0.14
     }
 
     [Fact]

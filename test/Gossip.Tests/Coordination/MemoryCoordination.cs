@@ -21,8 +21,7 @@ internal sealed class MemoryCoordination
         CoordinationResult? result;
         lock (_gate)
         {
-            State = (CoordinationState)State.Apply(
-                EvictionRule.Mark(OperationFormat.Encode(change), State).Span, out var bytes);
+            State = (CoordinationState)State.Apply(OperationFormat.Encode(change), out var bytes);
             _ = OperationFormat.TryReadResult(bytes.Span, out result);
             (changed, _changed) = (_changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         }

@@ -77,18 +77,6 @@ public sealed class ShareTests : CoordinationStateBench
     }
 
     [Fact]
-    public void Write_is_marked_only_if_it_could_evict_an_own_entry()
-    {
-        var write = OperationFormat.Encode(new WriteStore([], [Entry("cache/new", MiB, TimeSpan.FromHours(1))]));
-        Apply(new EnlargeStore());
-        Put("cache/0", MiB, TimeSpan.FromHours(1));
-        Assert.Equal(write, EvictionRule.Mark(write, State).ToArray());
-
-        Assert.All("123", key => Put($"cache/{key}", MiB, TimeSpan.FromHours(1)));
-        Assert.Equal(5 * MiB, ((CoordinationState)State.Apply(EvictionRule.Mark(write, State).Span, out _)).Shares.Application);
-    }
-
-    [Fact]
     public void Full_locks_leave_the_entries_their_room()
     {
         Apply(new EnlargeStore());

@@ -1,10 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text;
 using Gossip.Coordination;
-using Gossip.Engine;
-using Gossip.Hosting;
 using Gossip.Testing;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;
@@ -111,7 +108,7 @@ public sealed class StoreQueuesTests
             using var reader = new BackupReader(backup, copy: null, Token);
             await reader.ReadAsync(static block =>
             {
-                Assert.All(block, static entry => Assert.False(entry.NewerFields.IsEmpty)); // so 0.13 refuses the import
+                Assert.All(block, static entry => Assert.False(entry.NewerFields.IsEmpty));
                 return default;
             });
             backup.Position = 0;
@@ -153,29 +150,6 @@ public sealed class StoreQueuesTests
 
         await cluster.UntilAsync(() => read.Contains("second"), cancellationToken: Token);
         Assert.Equal(["rest of the first", "second"], read);
-    }
-
-    [Fact]
-    public async Task First_append_waits_for_the_update_of_all_that_may_vote()
-    {
-        await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
-        await cluster.AddAsync("old", Outdate, Token);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5), Token);
-
-        var error = await Assert.ThrowsAsync<CoordinationUnavailableException>(() => AppendAsync(cluster, "a", "early"));
-        await cluster.StopAsync("old");
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5), Token);
-        await AppendAsync(cluster, "a", "first");
-        await cluster.AddAsync("returned", Outdate, Token);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5), Token);
-        await AppendAsync(cluster, "b", "second");
-
-        var health = await cluster.RunAsync(new GossipHealthCheck(cluster["c"]).CheckHealthAsync(new HealthCheckContext(), Token), Token);
-        Assert.Contains("The member old runs a release before 0.14", error.Message, StringComparison.Ordinal);
-        Assert.Contains("Member returned runs a release before 0.14", health.Description, StringComparison.Ordinal);
-        Assert.Equal(2, (await cluster.RunAsync(cluster["c"].Store.Unrestricted.ListAsync(Queue, Token), Token)).Count);
-
-        static void Outdate(GossipOptions options) => options.Features &= ~NodeFeatures.Release014;
     }
 
     [Fact]

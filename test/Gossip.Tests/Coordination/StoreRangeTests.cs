@@ -1,5 +1,4 @@
 using Gossip.Coordination;
-using Gossip.Engine;
 using Gossip.Testing;
 using Xunit;
 
@@ -10,19 +9,15 @@ public sealed class StoreRangeTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>A voter of the last release refuses a question with any further field, even an empty one.</summary>
     [Fact]
     public void Question_without_an_end_has_only_the_released_fields() =>
         Assert.Equal("080112016b1a00", Convert.ToHexStringLower(new ReadQuestion(ReadKind.Entry, "k").Encode()));
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Range_has_its_keys_over_several_pages(bool hasOldMember)
+    [Fact]
+    public async Task Range_has_its_keys_over_several_pages()
     {
         await using var cluster = await MemoryNodes.StartAsync("voter");
         var reader = await cluster.AddAsync("reader", static options => options.Table!.Votes = false, Token);
-        await cluster.AddAsync("other", options => options.Features &= hasOldMember ? ~NodeFeatures.Release014 : NodeFeatures.All, Token);
         string[] keys = ["a", .. Enumerable.Range(10, 40).Select(static number => $"k/{number}"), "l"];
         await cluster.RunAsync(Task.WhenAll(keys.Select(key => reader.Store.SetAsync(key, new byte[40_000], Token))), Token);
 

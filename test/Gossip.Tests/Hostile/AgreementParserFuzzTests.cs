@@ -26,7 +26,6 @@ public sealed class AgreementParserFuzzTests
         HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
         Configuration = Configuration.Of(4, [AgreementCluster.Id(1), AgreementCluster.Id(2), AgreementCluster.Id(3)]),
         Expect = 3,
-        ExpectOf = 5,
         LostStorageEpoch = 4,
         OpenCount = 5,
         Generation = 6,

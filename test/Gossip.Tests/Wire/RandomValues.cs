@@ -71,7 +71,6 @@ internal sealed class RandomValues(ulong seed)
         InferredBootstrapList = Id(),
         BootstrapIndex = Small() - 1,
         Expect = Small(),
-        ExpectOf = Small(),
         HistoryId = Flag() ? HistoryId() : default,
         Configuration = Maybe(Voters),
         LostStorageEpoch = Number(),

@@ -1,5 +1,4 @@
 using Gossip.Caching;
-using Gossip.Engine;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -89,13 +88,10 @@ public sealed class GossipHybridCacheTests
         static bool IsOwner(CacheLink link) => (link.PartitionOf("hkey").Writers & link.OwnBit) != 0;
     }
 
-    [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 3)]
-    public async Task Removal_needs_a_second_round_only_beside_the_last_release(bool hasOldMember, int invalidations)
+    [Fact]
+    public async Task Removal_needs_no_second_round()
     {
-        await using var script = await CacheScript.StartAsync("abc");
-        await script.AddAsync("d", configure: options => options.Features &= hasOldMember ? ~NodeFeatures.Release014 : NodeFeatures.All);
+        await using var script = await CacheScript.StartAsync("abcd");
         await script.SettledAsync();
         var seen = 0;
         foreach (var node in script.Nodes.Keys)
@@ -105,7 +101,7 @@ public sealed class GossipHybridCacheTests
 
         await script.Cluster.RunAsync(ChangeAsync(script.Hybrid("a"), "key"), Token);
 
-        Assert.Equal(invalidations, seen);
+        Assert.Equal(0, seen);
     }
 
     [Fact]

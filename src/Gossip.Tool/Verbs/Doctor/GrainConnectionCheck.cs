@@ -17,8 +17,8 @@ internal static class GrainConnectionCheck
 
         if (silos.Contains(null))
         {
-            return Note($"Orleans' ports admit processes without the key, because these silos are Open or run version 0.13: {NamesOf(silos[null])}. "
-                + "To close the ports, update the clients and the silos, and set Gossip:GrainConnections to Authenticated on all silos.");
+            return Note($"Orleans' ports admit processes without the key, because these silos are Open: {NamesOf(silos[null])}. "
+                + "To close the ports, set Gossip:GrainConnections to Authenticated on all silos.");
         }
 
         if (silos.Count > 1)

@@ -2,7 +2,7 @@ using Gossip.Wire;
 
 namespace Gossip.Agreement;
 
-/// <summary>Asks a node whose answer is late how far it has got. The tag is the sender's time. Only nodes that announce the feature get one.</summary>
+/// <summary>Asks a node whose answer is late how far it has got. The tag is the sender's time.</summary>
 /// <param name="HasOvertaken">Whether this copy took the bypass, so that earlier messages may still be under way.</param>
 [WireKind(13)]
 internal sealed record Heartbeat([Field(11)] bool HasOvertaken = false) : AcceptorRequest

@@ -41,7 +41,7 @@ internal sealed class BatchBuilder(ProposerState state, ProposerTiming timing, C
             return null;
         }
 
-        var evaluation = new Evaluation(before, maintenance);
+        var evaluation = new Evaluation(before);
         if (!maintenanceChange.IsEmpty)
         {
             evaluation.ApplyMaintenance(maintenanceChange);
@@ -54,7 +54,7 @@ internal sealed class BatchBuilder(ProposerState state, ProposerTiming timing, C
     /// <summary>Builds the batch that creates the register.</summary>
     private (Batch Batch, RegisterValue Value)? BuildFirst(RegisterValue empty)
     {
-        var evaluation = new Evaluation(empty, maintenance);
+        var evaluation = new Evaluation(empty);
         if (!voterChange.TryInherit(evaluation))
         {
             voterChange.End(VoterChangeResult.Failed); // it is better to fail than to create an empty successor

@@ -39,9 +39,6 @@ internal interface IRegisterMaintenance
     /// <summary>Called when a client's change arrives, before the change is evaluated.</summary>
     void OnChangeReceived(Instant now, Change change);
 
-    /// <summary>Gets the form in which a client's change is applied to a state and enters the batch. Acceptors replay that form.</summary>
-    ReadOnlyMemory<byte> Amend(ReadOnlyMemory<byte> change, IRegisterState state) => change;
-
     /// <summary>
     /// Gets a change to apply first in the round that is about to start, or an empty buffer if none is due. The change is decided in that round or not at
     /// all, so another coordinator never applies it again.

@@ -30,7 +30,7 @@ internal sealed partial record ReplicaIdentity(
     /// <summary>The layout of a directory that has held a large value. See <see cref="FileList"/>.</summary>
     public const int LargeVersion = 2;
 
-    /// <summary>The same layout, after the store has held events. Release 0.13 refuses it untouched, where it would take the records for damage.</summary>
+    /// <summary>The same layout, after the store has held events.</summary>
     public const int QueuesVersion = 3;
 
     /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStorage"/>

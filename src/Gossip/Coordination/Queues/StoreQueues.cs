@@ -36,7 +36,7 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
 
     /// <summary>Appends all values or none. Returns the version of the last.</summary>
     /// <exception cref="CoordinationLimitException">The queues are full.</exception>
-    /// <exception cref="CoordinationUnavailableException">No majority answers, or the voters are too old.</exception>
+    /// <exception cref="CoordinationUnavailableException">No majority answers.</exception>
     public async Task<long> AppendAsync(AppendToQueues append, CancellationToken cancellationToken)
     {
         var result = await TryAppendAsync(append, cancellationToken).ConfigureAwait(false);
@@ -44,12 +44,14 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
     }
 
     /// <summary>Appends all values, or none if the queues are full. The result then has their <see cref="CoordinationResult.Share"/>.</summary>
-    /// <exception cref="CoordinationUnavailableException">No majority answers, or the voters are too old.</exception>
+    /// <exception cref="CoordinationUnavailableException">No majority answers.</exception>
     public async Task<CoordinationResult> TryAppendAsync(AppendToQueues append, CancellationToken cancellationToken)
     {
         var coordination = await source(cancellationToken).ConfigureAwait(false);
         var result = await coordination.AppendAsync(append, cancellationToken).ConfigureAwait(false);
-        return result.Outcome == CoordinationOutcome.Done || result.Share is not null ? result : throw QueueGate.CreateError("A voter");
+        return result.Outcome == CoordinationOutcome.Done || result.Share is not null
+            ? result
+            : throw new CoordinationUnavailableException($"The store has refused the events as {result.Outcome}. Try again.", mayHaveHappened: false);
     }
 
     /// <summary>Reads the entries of a queue in order, and then those that are appended. It waits through outages, and ends when the node stops.</summary>

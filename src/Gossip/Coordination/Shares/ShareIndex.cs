@@ -8,7 +8,7 @@ namespace Gossip.Coordination;
 /// The entries of the cache, by version. Reads renew a sliding entry by writing it, so the first is about the least recently used. Evicting by expiry time
 /// would let long-lived entries fill the cache, while short-lived ones evict each other.
 /// </param>
-/// <param name="Own">The application's entries that an unmarked write takes for the cache's, by version; see <see cref="EvictionRule"/>.</param>
+/// <param name="Own">The application's entries that a write without <see cref="WriteStore.SparesOwnEntries"/> evicts too, by version.</param>
 /// <param name="OwnBytes">Their size.</param>
 internal readonly record struct ShareIndex(ShareSizes Sizes, ImmutableSortedSet<EntryIndexKey> Cached, ImmutableSortedSet<EntryIndexKey> Own, int OwnBytes)
 {

@@ -52,8 +52,6 @@ internal sealed class LeaderSearch(INodeContext node, MessagingService messaging
             { Member: null } => $"Its leader {leader} is no member that this node knows. A leader that is a client is reached only by its members.",
             { IsPresent: false } or { Member.IsSuspected: true } => $"Its leader {leader} does not respond, and no other node has taken over yet.",
             { Member: var member } when SiloMetadata.IsStopping(member) => $"Its leader {leader} is stopping, and no other node has taken over yet.",
-            { Member.RunsLastRelease: true } =>
-                $"Its leader {leader} runs version 0.13, which would handle the message even after its term. Update that node.",
             _ => null,
         };
     }

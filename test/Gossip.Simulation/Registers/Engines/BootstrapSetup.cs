@@ -57,7 +57,6 @@ internal static class BootstrapSetup
             BootstrapIndex = foundation.OwnIndex,
             InferredBootstrapList = foundation.InferredId,
             Expect = setup.Bootstrap.Expected,
-            ExpectOf = setup.Bootstrap.InitialNodes,
         });
     }
 

@@ -85,7 +85,7 @@ public sealed class BootstrapByNumberTests
         var notice = Peer(0, Expected(5)).Notice!;
 
         Assert.Equal(notice, AgreementNotice.Read(notice.Encode()));
-        Assert.Equal((5, 5), (notice.Expect, notice.ExpectOf));
+        Assert.Equal(5, notice.Expect);
     }
 
     private static AgreementPeer[] Peers(BootstrapPlan plan, params int[] nodes) => [.. nodes.Select(node => Peer(node, plan))];

@@ -35,7 +35,7 @@ public sealed class TableAnnouncerTests
     }
 
     [Theory]
-    [InlineData(0, false, false)] // from 0.13
+    [InlineData(0, false, false)] // borrowed
     [InlineData(0, true, true)]
     [InlineData(1, false, true)]
     public void Table_is_new_only_if_no_member_uses_it_without_telling_an_age(int age, bool isBorrowed, bool isNew)

@@ -27,17 +27,14 @@ public sealed class ProxyIntakeTests
 
     private NodeInstance Successor => _cluster.Nodes[2].Self;
 
-    [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)] // the successor is a released node
-    [InlineData(false, false)] // the publisher is a released node
-    public void Copies_of_a_faster_successor_wait_and_are_dropped(bool formerNumbers, bool successorNumbers)
+    [Fact]
+    public void Copies_of_a_faster_successor_wait_and_are_dropped()
     {
         Move();
-        Forward(Successor, "bbc", successorNumbers ? 2 : null);
-        Forward(Former, "ab", formerNumbers ? 1 : null);
+        Forward(Successor, "bbc", 2);
+        Forward(Former, "ab", 1);
         _intake.EndMove(Former);
-        Forward(Former, "b", formerNumbers ? 3 : null);
+        Forward(Former, "b", 3);
 
         Assert.Equal("abbc", string.Concat(_delivered));
     }
@@ -89,14 +86,14 @@ public sealed class ProxyIntakeTests
         _proxy = Successor;
     }
 
-    /// <summary>Forwards one publication for each letter, with consecutive numbers or with none.</summary>
-    private void Forward(NodeInstance proxy, string letters, int? number)
+    /// <summary>Forwards one publication for each letter, with consecutive numbers.</summary>
+    private void Forward(NodeInstance proxy, string letters, int number)
     {
         foreach (var letter in letters)
         {
             _intake.OnPublication(
                 new RoutedMessage(proxy, 0, default, MessageLimits.EmptyHeaders, default),
-                new Publication("t", MessagingCluster.Type, MessagePayload.FromText($"{letter}"), GroupsOnly: false, []) { Number = (ulong)(number++ ?? 0) });
+                new Publication("t", MessagingCluster.Type, MessagePayload.FromText($"{letter}"), GroupsOnly: false, []) { Number = (ulong)number++ });
         }
     }
 }

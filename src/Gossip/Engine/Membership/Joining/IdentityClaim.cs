@@ -21,7 +21,7 @@ namespace Gossip.Engine;
 /// </remarks>
 internal sealed class IdentityClaim
 {
-    /// <summary>Outlasts the stop of a predecessor, and the time that older members need to find a crash, because they do not probe on a refusal.</summary>
+    /// <summary>Outlasts the stop of a predecessor, and the time that the members need to find a crash.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     /// <summary>The precedence of a process that never yields: it has taken part in a cluster, cannot vote, or has a version without claims.</summary>

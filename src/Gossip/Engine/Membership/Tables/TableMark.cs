@@ -8,7 +8,7 @@ namespace Gossip.Engine;
 /// <param name="Ordinal">The number of its predecessors.</param>
 /// <param name="IsBorrowed">Whether the sender has no table, and repeats the mark of a member that has one.</param>
 /// <param name="Age">
-/// For a table without data directories: its age in <see cref="AgeUnit"/>s, from 1. Otherwise 0, and also if it is borrowed or from 0.13.
+/// For a table without data directories: its age in <see cref="AgeUnit"/>s, from 1. Otherwise 0, and also if it is borrowed.
 /// </param>
 [WireMessage]
 internal readonly partial record struct TableMark(
