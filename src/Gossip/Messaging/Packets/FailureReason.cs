@@ -2,51 +2,51 @@ using Gossip.Silos;
 
 namespace Gossip.Messaging;
 
-/// <summary>The reasons for a failure on which a sender acts. The wire has only their texts.</summary>
+/// <summary>The reasons for a failure on which a sender acts. An answer has the number beside its text, so the numbers never change.</summary>
 internal enum FailureReason
 {
     /// <summary>No failure, or one whose text is only for people.</summary>
-    Other,
+    Other = 0,
 
-    Stopping,
+    Stopping = 1,
 
     /// <summary>The message was addressed to another generation of its target.</summary>
-    Restarted,
+    Restarted = 2,
 
     /// <summary>Its timeout passed in the handler's queue.</summary>
-    Expired,
+    Expired = 3,
 
     /// <summary>A limit for the application's messages was reached, at the sender or at the target.</summary>
-    Overloaded,
+    Overloaded = 4,
 
     /// <summary>The target's queue for the library's own requests is full. It empties quickly, so a part of a large message is sent again.</summary>
-    LibraryBusy,
+    LibraryBusy = 5,
 
     /// <summary>A codec or compressor is missing. A retry cannot succeed until it is added.</summary>
-    UnknownEncoding,
+    UnknownEncoding = 6,
 
-    TooLarge,
+    TooLarge = 7,
 
     /// <summary>The member cannot reach the client that handles a request to a topic.</summary>
-    ClientUnreachable,
+    ClientUnreachable = 8,
 
     /// <summary>That client has got the request, and is gone.</summary>
-    ClientLeft,
+    ClientLeft = 9,
 
     /// <inheritdoc cref="Answer.SenderForgotten"/>
-    SenderForgotten,
+    SenderForgotten = 10,
 
     /// <inheritdoc cref="Silos.SilentSilo"/>
-    SilentSilo,
+    SilentSilo = 11,
 
     /// <summary>The message was for a leader, and its receiver does not lead.</summary>
-    NotLeader,
+    NotLeader = 12,
 
     /// <inheritdoc cref="UnreadableMessage"/>
-    Unreadable,
+    Unreadable = 13,
 }
 
-/// <summary>The only code that reads the text of a failure. The last release writes these texts, so they must not change.</summary>
+/// <summary>The only code that reads the text of a failure. 0.14 sends no number, and reads these texts, so they must not change.</summary>
 internal static class FailureReasons
 {
     public static FailureReason Read(string? text) => text switch
