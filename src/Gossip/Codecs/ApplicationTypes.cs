@@ -19,7 +19,7 @@ internal static class ApplicationTypes
 
     private static readonly ConcurrentDictionary<Assembly, ILookup<int, Type>> Known = new();
 
-    public static bool IsClass(Type type) => !TypeNames.IsOfFramework(type) && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
+    public static bool IsClass(Type type) => !TypeOrigin.IsOfFramework(type) && !type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
 
     /// <summary>Whether this program has a class with the number of a name.</summary>
     public static bool IsKnown(Type wanted, int number) => Find(wanted, number) is not null;
@@ -97,7 +97,7 @@ internal static class ApplicationTypes
         !assembly.IsDynamic && Array.Exists(assembly.GetReferencedAssemblies(), name => name.Name == other.GetName().Name);
 
     private static bool HasTypesForOrleans(Assembly assembly) =>
-        !UserCode.IsLibrary(assembly) && assembly.CustomAttributes.Any(static found => found.AttributeType.Name == "TypeManifestProviderAttribute");
+        !TypeOrigin.IsLibrary(assembly) && assembly.CustomAttributes.Any(static found => found.AttributeType.Name == "TypeManifestProviderAttribute");
 
     private static IEnumerable<Type> TypesOf(Assembly assembly)
     {

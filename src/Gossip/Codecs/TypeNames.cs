@@ -24,8 +24,6 @@ internal static class TypeNames
         _ => type.Name,
     };
 
-    public static bool IsOfFramework(Type type) => type.IsArray || type.Namespace.AsSpan() is "System" || type.Namespace.AsSpan().StartsWith("System.");
-
     public static int NumberOf(string name)
     {
         var hash = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));

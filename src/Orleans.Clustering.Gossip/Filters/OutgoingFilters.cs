@@ -8,9 +8,6 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Runs sends inside the application's outgoing grain call filters, and tells the receivers' filters which grain has sent them.</summary>
 internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider services)
 {
-    /// <summary>The private class in which Orleans wraps a filter that is a delegate.</summary>
-    private const string DelegateWrapper = "OutgoingGrainCallFilterWrapper";
-
     private volatile FilterCensus? _census;
 
     /// <summary>
@@ -19,7 +16,7 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
     public bool AreNeeded => Filters.Length > 0 || (MayReachFilter && Contexts.GrainContext?.GrainId.IsClient() == false);
 
     // All of these are resolved late, because a filter may inject the node.
-    private IOutgoingGrainCallFilter[] Filters => field ??= [.. services.GetServices<IOutgoingGrainCallFilter>().Where(IsOfApplication)];
+    private IOutgoingGrainCallFilter[] Filters => field ??= [.. services.GetServices<IOutgoingGrainCallFilter>().Where(CallFilters.IsOfApplication)];
 
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
 
@@ -56,10 +53,6 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
     /// <summary>A silo says so when it opens its handlers, and messages wait for that.</summary>
     private static bool MayHaveFilters(global::Gossip.ClusterMember member) =>
         member.Metadata.ContainsKey(SiloMetadata.FiltersKey) || SiloMetadata.IsPaused(member) || MessageHostLink.LacksMetadata(member);
-
-    /// <summary>Orleans' own filters trace grain calls. A send has its own span.</summary>
-    private static bool IsOfApplication(IOutgoingGrainCallFilter filter) =>
-        filter.GetType().Name == DelegateWrapper || !TypeOrigin.IsOrleansOrOurs(filter.GetType());
 
     private sealed record FilterCensus(ClusterView View, bool HasFilters);
 }

@@ -37,7 +37,7 @@ internal abstract class CodecContracts
 
     protected static Treatment TreatmentOf(JsonTypeInfo info) => info.Kind switch
     {
-        JsonTypeInfoKind.None when !UserCode.IsLibrary(info.Converter.GetType()) => Treatment.Converted,
+        JsonTypeInfoKind.None when !TypeOrigin.IsLibrary(info.Converter.GetType()) => Treatment.Converted,
         _ => Treatment.ByContract,
     };
 }

@@ -68,7 +68,7 @@ internal static class MemberMarks
             ?? Find(member, NewtonsoftProperty).Option("ItemConverterType")) as Type;
 
     /// <summary>Whether a converter is the application's, and so may encrypt.</summary>
-    public static bool MayHide(Type? converter) => converter is { Namespace: not "Newtonsoft.Json.Converters" } && !UserCode.IsLibrary(converter);
+    public static bool MayHide(Type? converter) => converter is { Namespace: not "Newtonsoft.Json.Converters" } && !TypeOrigin.IsLibrary(converter);
 
     /// <summary>Whether a converter writes enumerations as names. Each library has one, and applications derive theirs from it.</summary>
     public static bool NamesEnums(Type? converter) => converter switch

@@ -14,7 +14,7 @@ internal sealed class JsonContracts(JsonTypeInfo first) : CodecContracts
     public override Treatment TreatmentOf(Type type) => ContractOf(type) switch
     {
         _ when type == typeof(object) => Treatment.Untyped,
-        { Kind: JsonTypeInfoKind.None } info when UserCode.IsLibrary(info.Converter.GetType()) && (type.IsEnum || Scalars.Find(type) is not null) =>
+        { Kind: JsonTypeInfoKind.None } info when TypeOrigin.IsLibrary(info.Converter.GetType()) && (type.IsEnum || Scalars.Find(type) is not null) =>
             Treatment.Scalar,
         var info => TreatmentOf(info),
     };

@@ -26,7 +26,7 @@ internal static class Comparers
     /// <summary>Whether a collection of .NET would behave otherwise if it were built from its items and its declared type.</summary>
     public static bool IsMoreThanItems(object collection, Type declared)
     {
-        if (!IsKeyed(collection) || !UserCode.IsLibrary(collection.GetType()))
+        if (!IsKeyed(collection) || !TypeOrigin.IsLibrary(collection.GetType()))
         {
             return false;
         }

@@ -140,7 +140,7 @@ internal sealed class ConstructorProof
 
     private int? ResultOf(MethodBase method, int[] arguments, int depth)
     {
-        if (UserCode.IsLibrary(method.Module.Assembly) && AreUnrelated(arguments))
+        if (TypeOrigin.IsLibrary(method.Module.Assembly) && AreUnrelated(arguments))
         {
             return Unrelated;
         }

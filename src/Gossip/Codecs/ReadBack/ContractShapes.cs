@@ -108,7 +108,7 @@ internal sealed class ContractShapes(CodecContracts codec)
             return false;
         }
 
-        if (!UserCode.IsLibrary(layout.Type) && !layout.Type.IsArray)
+        if (!TypeOrigin.IsLibrary(layout.Type) && !layout.Type.IsArray)
         {
             return false;
         }

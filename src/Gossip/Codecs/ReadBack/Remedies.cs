@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
@@ -7,18 +6,6 @@ namespace Gossip.Codecs;
 /// <summary>Says how a value can be written by name.</summary>
 internal static class Remedies
 {
-    /// <summary>Whether a type seems to be source code of the application. A package names its maker, and a project by default only itself.</summary>
-    public static bool IsEditable(Type type)
-    {
-        if (UserCode.IsLibrary(type) || IsProtobuf(type))
-        {
-            return false;
-        }
-
-        string?[] ownMakers = [null, type.Assembly.GetName().Name, MakerOf(Assembly.GetEntryAssembly())];
-        return ownMakers.Contains(MakerOf(type.Assembly));
-    }
-
     /// <summary>Says how to leave out a hidden member. This advice comes first, because most of them are bookkeeping, such as a flag or a logger.</summary>
     public static string ToExclude(ValueMember member) => member.Info switch
     {
@@ -34,12 +21,12 @@ internal static class Remedies
         var (name, number) = root is null ? ("T", "number") : (TypeNames.InSource(root), NumberOf(root));
         var registration = type switch
         {
-            _ when IsProtobuf(written) => $"Call MessageTypes.RegisterProtobuf<{name}>({number}) of the package Orleans.Gossip.Protobuf.",
+            _ when TypeOrigin.IsProtobuf(written) => $"Call MessageTypes.RegisterProtobuf<{name}>({number}) of the package Orleans.Gossip.Protobuf.",
             { Namespace: "Microsoft.FSharp.Collections" } => $"Call MessageTypes.Register<{name}>({number}, JsonCodec.Default).",
             _ => $"Use another type, or give JsonSerializerOptions a TypeInfoResolver and a converter for {TypeNames.InSource(type)}, "
                 + $"and call MessageTypes.Register({number}, jsonOptions.GetTypeInfo<{name}>(), JsonCodec.Default).",
         };
-        if (edit is null || !IsEditable(type))
+        if (edit is null || !TypeOrigin.IsEditable(type))
         {
             return $"{cause} {registration}";
         }
@@ -75,7 +62,7 @@ internal static class Remedies
 
     private static bool IsOwnCollection(Type? type)
     {
-        if (type is not { IsArray: false } || UserCode.IsLibrary(type))
+        if (type is not { IsArray: false } || TypeOrigin.IsLibrary(type))
         {
             return false;
         }
@@ -89,9 +76,4 @@ internal static class Remedies
         codec == nameof(MessagePackCodec) && difference.Path.Exists(static member => IsWrittenAsJson(member.Info.DeclaringType!));
 
     private static bool IsWrittenAsJson(Type type) => type.IsAssignableTo(typeof(IUnion)) || MemberMarks.JsonConverter(type) is not null;
-
-    private static string? MakerOf(Assembly? assembly) => assembly?.GetCustomAttribute<AssemblyCompanyAttribute>()?.Company;
-
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only the text of an error depends on it.")]
-    private static bool IsProtobuf(Type type) => type.GetInterface("Google.Protobuf.IMessage") is not null;
 }

@@ -80,7 +80,7 @@ internal static class MessageTypeNames
     private static bool SelectsHandlers(Type type)
     {
         var namesReply = type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IGossipRequest<>);
-        return !namesReply && !TypeNames.IsOfFramework(type);
+        return !namesReply && !TypeOrigin.IsOfFramework(type);
     }
 
     private static class Named<T>

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Gossip.Codecs;
 
 namespace Orleans.Clustering.Gossip;
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Gossip.Codecs;
 using Orleans.Core;
 using Orleans.Placement;
 using Orleans.Storage;

@@ -1,3 +1,4 @@
+using Gossip.Codecs;
 using Gossip.Runtime;
 using Microsoft.Extensions.Logging;
 

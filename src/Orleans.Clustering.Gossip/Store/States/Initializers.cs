@@ -70,7 +70,7 @@ internal static class Initializers
         }
 
         var layout = ValueLayout.Of(part.GetType());
-        if (UserCode.IsLibrary(layout.Type) || depth > MaxDepth)
+        if (TypeOrigin.IsLibrary(layout.Type) || depth > MaxDepth)
         {
             return false;
         }

@@ -76,7 +76,7 @@ internal sealed class StateShapes(StateContracts contracts, ISerializationBinder
             return false;
         }
 
-        return !UserCode.IsLibrary(layout.Type) && HasProvenConstructor(contract, layout);
+        return !TypeOrigin.IsLibrary(layout.Type) && HasProvenConstructor(contract, layout);
     }
 
     /// <summary>Of a private constructor without parameters and a public one with some, the silo's settings choose. So each must be proven.</summary>
