@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
+using Orleans.Bench.Peers;
 using Orleans.Bench.Silos;
 
 namespace Orleans.Bench;

@@ -5,6 +5,7 @@ using Orleans.Bench.Comparison;
 using Orleans.Bench.Features;
 using Orleans.Bench.Messages;
 using Orleans.Bench.Networks;
+using Orleans.Bench.Peers;
 using Orleans.Bench.Placement;
 using Orleans.Bench.Silos;
 using Orleans.Bench.Streams;
@@ -25,6 +26,8 @@ switch (args)
 {
     case [SiloSettings.Argument, var settings]:
         return await SiloHost.RunAsync(settings);
+    case [Echo.Argument, .. var coordinatorPort]:
+        return Echo.Serve(coordinatorPort);
     case [GrainCalls.SiloArgument, var siloPort, var gatewayPort]:
         return await GrainCalls.RunSiloAsync(int.Parse(siloPort, CultureInfo.InvariantCulture), int.Parse(gatewayPort, CultureInfo.InvariantCulture));
     case ["compare", var runs, .. var rows] when IsCount(runs, out var count) && rows.All(Rows.Names.Contains):
@@ -45,8 +48,8 @@ switch (args)
         return await WaitingCalls.MeasureAsync(count, ended.Token);
     case ["clients", var runs] when IsCount(runs, out var count):
         return await Crowds.MeasureAsync(count, ended.Token);
-    case ["streams", var rounds] when IsCount(rounds, out var count):
-        return await StreamRows.MeasureAsync(count, ended.Token);
+    case ["streams", var rounds, .. var parts] when IsCount(rounds, out var count) && parts.All(StreamRows.Parts.Contains):
+        return await StreamRows.MeasureAsync(count, parts is [] ? StreamRows.Parts : parts, ended.Token);
     case ["features", var rounds, .. var texts] when IsCount(rounds, out var count):
         return await FeatureRows.MeasureAsync(count, texts, ended.Token);
     case ["network"]:
@@ -77,12 +80,13 @@ switch (args)
                              The row others counts the failed calls that do not need a lost host
             messages ROUNDS  a message to five silos beside a grain service without and with TLS, in several shapes; needs root
             sizes ROUNDS     large messages to three silos beside the same peers; needs root
-            filters ROUNDS   a message to five silos with a call filter, beside a grain service with that filter; needs root
+            filters ROUNDS   a message to five silos with an incoming call filter, and with an outgoing one too, beside a grain service; needs root
             connections ROUNDS
                              grain service calls at each level of GrainConnections; needs root
-            streams ROUNDS   events a second and the time of one event beside Orleans' memory streams, and the drain of a backlog
+            streams ROUNDS [jetstream] [memory] [subscribers] [backlog] [many] [stuck]
+                             events beside JetStream and memory streams, up to 1000 subscribers, a backlog, 100 000 streams, and stuck streams
             features ROUNDS [TEXT...]
-                             reminders, grain state and stored objects beside Redis, codecs beside JSON, and byte streams beside SslStream
+                             reminders, grain state and stored objects beside PostgreSQL, Redis and a bare echo, codecs beside JSON, and byte streams beside SslStream
             network          writes under latency, loss and a low bandwidth, beside etcd and grain calls; needs root and etcd
             clients RUNS     the start and the stop of a silo with 10 and 100 clients, and their idle traffic, beside Redis clustering
             waiting RUNS     the time and memory of each message that waits for a paused silo, beside a grain service

@@ -28,8 +28,8 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
     /// <inheritdoc cref="SiloSettings.Certificate"/>
     public byte[]? Certificate { get; set; }
 
-    /// <inheritdoc cref="SiloSettings.HasFilter"/>
-    public bool HasFilter { get; set; }
+    /// <inheritdoc cref="SiloSettings.Filters"/>
+    public CallFilters Filters { get; set; }
 
     /// <inheritdoc cref="SiloSettings.GrainConnections"/>
     public Clustering.Gossip.GrainConnections? GrainConnections { get; set; }
@@ -53,7 +53,7 @@ internal sealed class Site(SeverableNetwork network) : IAsyncDisposable
             DeathVotesAfter = DeathVotesAfter,
             AddsGossip = AddsGossip,
             Certificate = Certificate,
-            HasFilter = HasFilter,
+            Filters = Filters,
             GrainConnections = GrainConnections,
             Redis = usesRedis ? network.Left.Address : null,
         })));

@@ -1,3 +1,5 @@
+using Orleans.Bench.Peers;
+
 namespace Orleans.Bench.Features;
 
 internal enum Feature
@@ -23,6 +25,11 @@ internal enum Via
 
     /// <summary>A Redis with <c>appendfsync always</c>.</summary>
     FlushingRedis,
+    Postgres,
+
+    /// <summary>A PostgreSQL with a synchronous standby.</summary>
+    PostgresWithStandby,
+    Echo,
     Json,
     SslStream,
 }
@@ -35,12 +42,13 @@ internal enum Via
 internal sealed record FeatureCall(Feature Feature, Via Via, int Size, int AtATime);
 
 /// <summary>The peers of a silo.</summary>
-/// <param name="Redis">The address of a Redis that saves nothing.</param>
-/// <param name="FlushingRedis">The address of one that flushes each write.</param>
+/// <param name="Databases">The address of each Redis, and the connection string of each PostgreSQL.</param>
 /// <param name="TlsPort">The port at which the second silo accepts TLS.</param>
-internal sealed record FeaturePeers(string Redis, string FlushingRedis, int TlsPort)
+internal sealed record FeaturePeers(Dictionary<Via, string> Databases, int TlsPort)
 {
-    public string AddressOf(Via via) => via == Via.Redis ? Redis : FlushingRedis;
+    public static bool IsPostgres(Via via) => via is Via.Postgres or Via.PostgresWithStandby;
+
+    public string AddressOf(Via via) => Databases[via];
 }
 
 [GenerateSerializer]

@@ -12,24 +12,27 @@ namespace Orleans.Bench.Features;
 internal sealed class FeatureDesk(IServiceProvider services, SiloSettings settings, GossipNode node)
 {
     private const int Reminders = 5000;
+    private const string Invariant = "Npgsql";
 
     /// <summary>With three silos, each has 30 such parts of the ring of hashes.</summary>
     private const uint RangeLength = uint.MaxValue / 90;
 
-    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(250);
-
     private readonly Dictionary<FeatureCall, Func<Task>[]> _loops = [];
     private readonly Dictionary<Via, IReminderTable> _reminders = [];
     private readonly Dictionary<Via, IDatabase> _databases = [];
+
+    public static TimeSpan Round => TimeSpan.FromMilliseconds(250);
 
     private FeaturePeers Peers => settings.Peers!;
 
     public static void AddTo(ISiloBuilder silo, FeaturePeers peers)
     {
         silo.UseGossipReminders().AddGossipGrainStorage(nameof(Via.Gossip)).Services.AddSingleton<FeatureDesk>();
-        foreach (var via in new[] { Via.Redis, Via.FlushingRedis })
+        foreach (var (via, address) in peers.Databases)
         {
-            silo.AddRedisGrainStorage($"{via}", options => options.ConfigurationOptions = ConfigurationOptions.Parse(peers.AddressOf(via)));
+            _ = FeaturePeers.IsPostgres(via)
+                ? silo.AddAdoNetGrainStorage($"{via}", options => (options.Invariant, options.ConnectionString) = (Invariant, address))
+                : silo.AddRedisGrainStorage($"{via}", options => options.ConfigurationOptions = ConfigurationOptions.Parse(address));
         }
     }
 
@@ -86,9 +89,7 @@ internal sealed class FeatureDesk(IServiceProvider services, SiloSettings settin
     {
         if (!_reminders.TryGetValue(call.Via, out var table))
         {
-            var owner = call.Via == Via.Gossip ? services : new ServiceCollection().AddLogging()
-                .UseRedisReminderService(options => options.ConfigurationOptions = ConfigurationOptions.Parse(Peers.AddressOf(call.Via)))
-                .BuildServiceProvider();
+            var owner = call.Via == Via.Gossip ? services : BuildReminderServices(call.Via);
             _reminders[call.Via] = table = owner.GetRequiredService<IReminderTable>();
             await table.StartAsync(CancellationToken.None);
             await Parallel.ForAsync(
@@ -100,6 +101,16 @@ internal sealed class FeatureDesk(IServiceProvider services, SiloSettings settin
 
         var begin = (uint)((3 * loop) + 1) * RangeLength;
         return call.Feature == Feature.ReminderWrite ? () => table.UpsertRow(ReminderOf(loop)) : () => table.ReadRows(begin, begin + RangeLength);
+    }
+
+    private ServiceProvider BuildReminderServices(Via via)
+    {
+        var address = Peers.AddressOf(via);
+        var peer = new ServiceCollection().AddLogging();
+        _ = FeaturePeers.IsPostgres(via)
+            ? peer.UseAdoNetReminderService(builder => builder.Configure(options => (options.Invariant, options.ConnectionString) = (Invariant, address)))
+            : peer.UseRedisReminderService(options => options.ConfigurationOptions = ConfigurationOptions.Parse(address));
+        return peer.BuildServiceProvider();
     }
 
     private async Task<Func<Task>> PrepareStateAsync(FeatureCall call, int loop)

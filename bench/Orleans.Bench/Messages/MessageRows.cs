@@ -46,10 +46,14 @@ internal sealed class MessageRows(Site site, int rounds, CancellationToken cance
 
     public static async Task<int> MeasureFilteredAsync(int rounds, CancellationToken cancellationToken)
     {
-        PrintHead("A message to five silos with a call filter");
-        await using var site = await Site.CreateAsync();
-        site.HasFilter = true;
-        await new MessageRows(site, rounds, cancellationToken).CompareAsync([Shape.Many, Shape.Few, Shape.Single], Shape.Silos);
+        foreach (var filters in new[] { CallFilters.Incoming, CallFilters.Both })
+        {
+            PrintHead($"A message to five silos with call filters: {filters}");
+            await using var site = await Site.CreateAsync();
+            site.Filters = filters;
+            await new MessageRows(site, rounds, cancellationToken).CompareAsync([Shape.Many, Shape.Few, Shape.Single], Shape.Silos);
+        }
+
         return 0;
     }
 

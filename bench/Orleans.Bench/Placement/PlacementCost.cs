@@ -1,4 +1,5 @@
 using System.Globalization;
+using Orleans.Bench.Peers;
 using Orleans.Bench.Silos;
 
 namespace Orleans.Bench.Placement;

@@ -3,6 +3,7 @@ using System.Globalization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Bench.Peers;
 using Orleans.Bench.Silos;
 using Orleans.Configuration;
 using StackExchange.Redis;

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Hosting;
+using Orleans.Bench.Peers;
 using Orleans.Bench.Streams;
 using Orleans.Configuration;
+using Orleans.Streaming.NATS.Hosting;
 using StackExchange.Redis;
 
 namespace Orleans.Bench.Silos;
@@ -36,6 +38,7 @@ internal static class ClientHost
             {
                 StreamKind.Gossip => client.AddGossipStreams(StreamRows.Provider),
                 StreamKind.Memory => client.AddMemoryStreams(StreamRows.Provider),
+                StreamKind.JetStream => client.AddNatsStreams(StreamRows.Provider, options => NatsCluster.Configure(options, silo.Nats!)),
                 _ => client,
             };
         });

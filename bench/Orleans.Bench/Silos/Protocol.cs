@@ -64,8 +64,11 @@ internal sealed record SiloSettings(
     /// <summary>The certificate and key for Orleans' TLS, or null.</summary>
     public byte[]? Certificate { get; init; }
 
-    /// <summary>Whether the silo has an incoming grain call filter, which reads the user and admits each call.</summary>
-    public bool HasFilter { get; init; }
+    /// <summary>The silo's grain call filters.</summary>
+    public CallFilters Filters { get; init; }
+
+    /// <summary>The address of the NATS server for its streams, or null.</summary>
+    public string? Nats { get; init; }
 
     /// <summary>The silo's stream provider.</summary>
     public Streams.StreamKind Streams { get; init; }
@@ -75,6 +78,17 @@ internal sealed record SiloSettings(
 
     /// <summary>How the silo guards Orleans' ports, or null for the default.</summary>
     public Clustering.Gossip.GrainConnections? GrainConnections { get; init; }
+}
+
+internal enum CallFilters
+{
+    None,
+
+    /// <summary>A filter reads the user, and admits each call.</summary>
+    Incoming,
+
+    /// <summary>An outgoing filter also sets the user.</summary>
+    Both,
 }
 
 /// <summary>A command to a silo.</summary>

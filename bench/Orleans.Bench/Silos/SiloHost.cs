@@ -6,9 +6,11 @@ using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using Orleans.Bench.Messages;
+using Orleans.Bench.Peers;
 using Orleans.Bench.Streams;
 using Orleans.Clustering.Gossip;
 using Orleans.Configuration;
+using Orleans.Streaming.NATS.Hosting;
 using StackExchange.Redis;
 
 namespace Orleans.Bench.Silos;
@@ -103,6 +105,8 @@ internal static class SiloHost
         {
             StreamKind.Gossip => silo.AddGossipStreams(StreamRows.Provider),
             StreamKind.Memory => silo.AddMemoryStreams(StreamRows.Provider).AddGossipGrainStorage("PubSubStore"),
+            StreamKind.JetStream => silo.AddGossipGrainStorage("PubSubStore")
+                .AddNatsStreams(StreamRows.Provider, options => NatsCluster.Configure(options, settings.Nats!)),
             _ => silo,
         };
         if (settings.Peers is { } peers)
@@ -110,9 +114,18 @@ internal static class SiloHost
             Features.FeatureDesk.AddTo(silo, peers);
         }
 
-        if (settings.HasFilter)
+        if (settings.Filters != CallFilters.None)
         {
             silo.AddIncomingGrainCallFilter(static call => RequestContext.Get("user") is "banned" ? throw new UnauthorizedAccessException() : call.Invoke());
+        }
+
+        if (settings.Filters == CallFilters.Both)
+        {
+            silo.AddOutgoingGrainCallFilter(static call =>
+            {
+                RequestContext.Set("user", "customer-0815");
+                return call.Invoke();
+            });
         }
 
         if (settings.Storage is { } storage)

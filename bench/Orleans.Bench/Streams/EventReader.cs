@@ -22,6 +22,12 @@ internal sealed class EventReader : Grain, IEventReader
 
     public static long Handled => Interlocked.Read(ref s_handled);
 
+    public static Task CountAsync()
+    {
+        Interlocked.Increment(ref s_handled);
+        return Task.CompletedTask;
+    }
+
     /// <summary>Gets the milliseconds that single events have taken since the last call.</summary>
     public static double[] TakeDelays()
     {
@@ -43,7 +49,18 @@ internal sealed class EventReader : Grain, IEventReader
                 Delays.Enqueue(Stopwatch.GetElapsedTime(tick.SentAt).TotalMilliseconds);
             }
 
-            Interlocked.Increment(ref s_handled);
-            return Task.CompletedTask;
+            return CountAsync();
         });
+}
+
+internal interface IEventSubscriber : IGrainWithStringKey
+{
+    Task SubscribeAsync(StreamId stream);
+}
+
+/// <summary>Subscribes explicitly, and counts with the <see cref="EventReader"/>.</summary>
+internal sealed class EventSubscriber : Grain, IEventSubscriber
+{
+    public Task SubscribeAsync(StreamId stream) =>
+        this.GetStreamProvider(StreamRows.Provider).GetStream<Tick>(stream).SubscribeAsync(static (_, _) => EventReader.CountAsync());
 }

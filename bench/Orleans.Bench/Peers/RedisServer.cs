@@ -3,7 +3,7 @@ using System.Globalization;
 using Samples;
 using StackExchange.Redis;
 
-namespace Orleans.Bench.Silos;
+namespace Orleans.Bench.Peers;
 
 /// <summary>A Redis process on loopback, which saves nothing unless its settings say so.</summary>
 internal sealed class RedisServer(Process process, DirectoryInfo home, string address) : IDisposable
