@@ -5,8 +5,8 @@ using Gossip.Primitives;
 namespace Gossip.Transport;
 
 /// <summary>
-/// A connection to a peer. It combines a link (a byte stream) with a queue of outgoing frames, a writer and a reader. The writer drains the queue, and the
-/// reader passes received frames to the sink in order. A dialled connection queues frames even before its link is established.
+/// A connection to a peer. It opens and closes a link (a byte stream), and runs a <see cref="ConnectionReader"/> and a
+/// <see cref="ConnectionWriter"/> on it. A dialled connection queues frames even before its link is established.
 /// </summary>
 /// <param name="id">A number that is unique in the table.</param>
 /// <param name="dialled">The dialled peer. For an accepted connection, whose peer is not known yet, the default value.</param>
@@ -18,39 +18,19 @@ namespace Gossip.Transport;
     Justification = "The CancellationTokenSource has no timer and is not linked, so there is nothing to release. Disposing it would race with Close.")]
 internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOpening opening, ConnectionTable table) : ITransportConnection
 {
-    /// <summary>The size in bytes from which a write can delay a probe.</summary>
-    private const int LargeWriteBytes = 32 * 1024;
-
-    /// <summary>The time that <see cref="LargeWriteBytes"/> take at 10 Mbit/s.</summary>
-    private static readonly TimeSpan SlowWrite = TimeSpan.FromMilliseconds(26);
-
-    /// <summary>How long a connection counts as loaded. Written bytes can still wait in the buffers of the operating system and of proxies.</summary>
-    private static readonly TimeSpan LoadDuration = TimeSpan.FromMinutes(1);
-
-    /// <summary>The longest gap in a frame that still counts as arriving. It allows for two retransmissions by TCP, after 200 and 400 ms.</summary>
-    private static readonly TimeSpan MaxReceiveGap = TimeSpan.FromMilliseconds(750);
-
     private readonly TransportOptions _options = table.Options;
     private readonly TransportCounters _counters = table.Counters;
     private readonly ITransportSink _sink = table.Sink;
     private readonly FrameQueue _queue = new(table.Options.SendQueueBytes, table.Options.BulkShareBytes) { Writer = new Strand(table.Options.Scheduler) };
-    private readonly ReceiveRoom _room = new(table.Budget, table.Options.Scheduler);
+    private readonly ConnectionActivity _activity = new(table.Options.TimeProvider);
     private readonly CancellationTokenSource _stop = new();
     private object _peer = dialled;
     private Exception? _error;
     private SilenceWatch? _watch;
+    private ConnectionReader? _reader; // null until the link is established
     private volatile bool _isReplaced;
     private volatile bool _isStopped;
-    private bool _established;
     private bool _receivesWholeSegments;
-    private bool _hasReceivedFrame;
-    private bool _isHandlingFrame;
-    private SharedInstant _openedAt = new(Instant.Never);
-    private SharedInstant _lastActivityAt = new(Instant.Never);
-    private SharedInstant _partReceivedAt = new(Instant.Never); // Never between frames
-    private SharedInstant _writingSince = new(Instant.Never);
-    private SharedInstant _shutDownAt = new(Instant.Never);
-    private SharedInstant _largeWriteAt = new(Instant.Never);
 
     public long Id => id;
 
@@ -74,28 +54,23 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public RemoteEnding Ending { get; private set; }
 
-    private bool IsAccepted => Dialled.IsNone;
-
-    /// <summary>The sink closes a connection whose frame is malformed, or not encrypted with a key of this node.</summary>
-    private bool IsStranger => IsAccepted && !HasReceivedFrame;
+    public bool IsAccepted => Dialled.IsNone;
 
     /// <summary>Whether the link has ever been established.</summary>
-    public bool IsEstablished => Volatile.Read(ref _established);
+    public bool IsEstablished => Reader is not null;
 
-    public bool HasReceivedFrame => Volatile.Read(ref _hasReceivedFrame);
+    public bool HasReceivedFrame => Reader is { HasReceivedFrame: true };
 
-    public bool IsHandlingFrame => Volatile.Read(ref _isHandlingFrame);
+    public bool IsHandlingFrame => Reader is { IsHandlingFrame: true };
 
     public bool IsReplaced => _isReplaced;
 
     public SilenceWatch Watch => _watch ?? CreateWatch();
 
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
-    public bool IsReceiving => IsHandlingFrame || IsFrameArriving || (_room.IsWaiting && !IsStranger);
+    public bool IsReceiving => Reader is { IsReceiving: true };
 
-    private bool IsFrameArriving => _partReceivedAt.Value != Instant.Never && !HasExpired(_partReceivedAt.Value, MaxReceiveGap);
-
-    public bool IsLoaded => HasExpired(_writingSince.Value, SlowWrite) || IsRecentLoad(_largeWriteAt.Value) || IsRecentLoad(_partReceivedAt.Value);
+    public bool IsLoaded => _activity.IsLoaded;
 
     public bool IsStalled => !_receivesWholeSegments && Watch.IsStalled;
 
@@ -103,6 +78,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
     public bool IsOpen { get; set; } = true;
+
+    private ConnectionReader? Reader => Volatile.Read(ref _reader);
 
     public bool TrySend(ReadOnlySpan<byte> packet) => TryQueue(new(packet));
 
@@ -161,7 +138,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             table.Retire(this);
             Watch.Stop();
             ReportUnsent();
-            if (_established)
+            if (IsEstablished)
             {
                 _sink.OnDisconnected(this, _error);
             }
@@ -169,7 +146,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         finally
         {
             table.Remove(this);
-            if (_established)
+            if (IsEstablished)
             {
                 _counters.ConnectionsClosed.Add(); // counted last, so that the table has room once the counter shows the close
             }
@@ -180,32 +157,32 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     /// <param name="isRedundant">Whether frames to the peer use another connection. If so, this connection has the shorter idle timeout.</param>
     public void CheckTimeouts(bool isRedundant)
     {
-        if (!_established)
+        if (Reader is not { } reader)
         {
             return; // the dial and the handshake have their own timeout
         }
 
         // A frame that is still being handled counts as activity.
-        var isHandlingFrame = Volatile.Read(ref _isHandlingFrame);
+        var isHandlingFrame = reader.IsHandlingFrame;
         var idleTimeout = isRedundant ? _options.RedundantIdleTimeout : _options.IdleTimeout;
-        if (HasExpired(_writingSince.Value, _options.IdleTimeout))
+        if (_activity.IsWritingFor(_options.IdleTimeout))
         {
             Close(new TimeoutException($"A write to the peer did not complete within {_options.IdleTimeout}. The peer may have stopped reading."));
         }
-        else if (!isHandlingFrame && HasExpired(_shutDownAt.Value, _options.CloseTimeout))
+        else if (!isHandlingFrame && _activity.IsShutDownFor(_options.CloseTimeout))
         {
             Stop();
         }
-        else if (!isHandlingFrame && HasStalledWithoutRoom())
+        else if (!isHandlingFrame && reader.HasStalledWithoutRoom())
         {
             _counters.Oversize.Add();
             Close(new NoReceiveRoomException(table.Budget.Limit));
         }
-        else if (IsAccepted && !HasReceivedFrame && HasExpired(_openedAt.Value, _options.FirstFrameTimeout))
+        else if (reader.IsStranger && _activity.IsOpenFor(_options.FirstFrameTimeout))
         {
             Close(new TimeoutException($"The peer sent no complete frame within {_options.FirstFrameTimeout} after it connected."));
         }
-        else if (!isHandlingFrame && _writingSince.Value == Instant.Never && HasExpired(_lastActivityAt.Value, idleTimeout))
+        else if (!isHandlingFrame && _activity.IsIdleFor(idleTimeout))
         {
             Close(null);
         }
@@ -218,14 +195,6 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     {
         _isStopped = true;
         _options.Scheduler.Cancel(_stop);
-    }
-
-    /// <summary>Whether the connection has long made no use of room that others need, or is a stranger's that has long waited for room.</summary>
-    private bool HasStalledWithoutRoom()
-    {
-        var progressAt = _partReceivedAt.Value == Instant.Never ? _lastActivityAt.Value : _partReceivedAt.Value;
-        var isContending = _room.IsInTheWay || (_room.IsWaiting && IsStranger);
-        return isContending && HasExpired(progressAt, _options.FirstFrameTimeout);
     }
 
     private SilenceWatch CreateWatch()
@@ -258,11 +227,10 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             IsMarked = link.IsMarked;
             _receivesWholeSegments = link.ReceivesWholeSegments;
             var now = _options.TimeProvider.GetInstant();
-            _openedAt.Value = now;
-            _lastActivityAt.Value = now;
+            _activity.OnOpened(now);
             Watch.OnReceived(now);
             (IsAccepted ? ref _counters.ConnectionsAccepted : ref _counters.ConnectionsDialled).Add();
-            Volatile.Write(ref _established, true);
+            Volatile.Write(ref _reader, new ConnectionReader(this, _activity, table));
             return link;
         }
         catch (Exception error)
@@ -275,32 +243,11 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     private async Task ReadAsync(IByteLink link)
     {
-        using var decoder = new FrameDecoder(_options.MaxFrameSize);
         try
         {
-            var hasEndedFrame = false;
-            while (true)
-            {
-                if (!_room.TryReserve(decoder, hasEndedFrame, IsStranger))
-                {
-                    await _room.WaitAsync(decoder, IsStranger, _stop.Token).ConfigureAwait(false);
-                    _partReceivedAt.Value = _options.TimeProvider.GetInstant();
-                }
-
-                var count = await link.ReceiveAsync(decoder.GetMemory(), _stop.Token).ConfigureAwait(false);
-                if (count == 0)
-                {
-                    Ending = RemoteEnding.Closed;
-                    Close(decoder.IsEmpty ? null : new EndOfStreamException("The peer closed the connection in the middle of a frame."));
-                    return;
-                }
-
-                Watch.OnReceived(_options.TimeProvider.GetInstant());
-                decoder.Advance(count);
-                _counters.FrameBytesIn.Add(count);
-                hasEndedFrame = await DeliverAsync(decoder).ConfigureAwait(false);
-                _partReceivedAt.Value = decoder.IsEmpty ? Instant.Never : _options.TimeProvider.GetInstant();
-            }
+            var isBetweenFrames = await Reader!.ReadToEndAsync(link, _stop.Token).ConfigureAwait(false);
+            Ending = RemoteEnding.Closed;
+            Close(isBetweenFrames ? null : new EndOfStreamException("The peer closed the connection in the middle of a frame."));
         }
         catch (OperationCanceledException) when (_isStopped)
         {
@@ -320,10 +267,6 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
             Fail(error);
         }
-        finally
-        {
-            _room.Release();
-        }
     }
 
     private void Fail(Exception error)
@@ -337,54 +280,11 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         Close(error);
     }
 
-    /// <summary>Returns whether there was a complete frame.</summary>
-    private async ValueTask<bool> DeliverAsync(FrameDecoder decoder)
-    {
-        var hasDelivered = false;
-        while (decoder.TryRead(out var packet))
-        {
-            _counters.FramesIn.Add();
-            Volatile.Write(ref _isHandlingFrame, true);
-            Volatile.Write(ref _hasReceivedFrame, true);
-            await _sink.OnFrameAsync(this, packet, _stop.Token).ConfigureAwait(false);
-            _lastActivityAt.Value = _options.TimeProvider.GetInstant();
-            Volatile.Write(ref _isHandlingFrame, false);
-            hasDelivered = true;
-        }
-
-        return hasDelivered;
-    }
-
     private async Task WriteAsync(IByteLink link)
     {
         try
         {
-            while (true)
-            {
-                await _queue.WaitAsync().ConfigureAwait(false); // also completes when Close is called
-                var batch = _queue.Take();
-                if (batch.IsEmpty)
-                {
-                    break;
-                }
-
-                _writingSince.Value = _options.TimeProvider.GetInstant();
-                await link.SendAsync(batch, _stop.Token).ConfigureAwait(false);
-                CountSentFrames(batch.Span);
-                _lastActivityAt.Value = _options.TimeProvider.GetInstant();
-                _writingSince.Value = Instant.Never;
-                var (mustYield, hasRoomForBulk) = _queue.Release();
-                if (mustYield)
-                {
-                    await _queue.YieldAsync().ConfigureAwait(false); // lets the thread that called Flush return, instead of writing other senders' frames
-                }
-
-                if (hasRoomForBulk)
-                {
-                    _sink.OnSendSpaceAvailable(this);
-                }
-            }
-
+            await new ConnectionWriter(this, _queue, _activity, table).DrainAsync(link, _stop.Token).ConfigureAwait(false);
             if (!_isStopped)
             {
                 await link.CompleteAsync(_stop.Token).ConfigureAwait(false);
@@ -400,24 +300,8 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         }
 
         await _queue.YieldAsync().ConfigureAwait(false); // the upper layer, which is called below, must not run inside Flush
-        _writingSince.Value = Instant.Never;
-        _shutDownAt.Value = _options.TimeProvider.GetInstant();
+        _activity.OnWriterEnded();
         ReportUnsent(); // without waiting for the reader, which can be busy for a long time
-    }
-
-    private void CountSentFrames(ReadOnlySpan<byte> frames)
-    {
-        if (frames.Length >= LargeWriteBytes)
-        {
-            _largeWriteAt.Value = _options.TimeProvider.GetInstant();
-        }
-
-        _counters.FrameBytesOut.Add(frames.Length);
-        while (!frames.IsEmpty)
-        {
-            FrameFormat.TakeFirst(ref frames);
-            _counters.FramesOut.Add();
-        }
     }
 
     private void ReportUnsent()
@@ -432,8 +316,4 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
         _queue.Discard();
     }
-
-    private bool IsRecentLoad(Instant at) => at != Instant.Never && !HasExpired(at, LoadDuration);
-
-    private bool HasExpired(Instant since, TimeSpan timeout) => since != Instant.Never && _options.TimeProvider.Since(since) > timeout;
 }

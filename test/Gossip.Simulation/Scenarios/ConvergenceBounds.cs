@@ -103,7 +103,7 @@ internal sealed class ConvergenceBounds(SimWorld world)
     /// log2 log2 n exchanges less than one member is missing.
     /// </summary>
     private double RoundsToCompare =>
-        AntiEntropy.GapSpacing * LongestSyncWait * (1 + Math.Ceiling(Math.Log2(Math.Log2(Math.Max(Nodes, 2)) + 1)));
+        SyncSchedule.GapSpacing * LongestSyncWait * (1 + Math.Ceiling(Math.Log2(Math.Log2(Math.Max(Nodes, 2)) + 1)));
 
     /// <summary>
     /// The time until statements about that many members have reached all nodes. Each packet carries the statements that were sent least often, as

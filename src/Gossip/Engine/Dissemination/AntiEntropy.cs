@@ -1,5 +1,6 @@
 using Gossip.Primitives;
 using Gossip.Wire;
+using static Gossip.Engine.SyncVersionSender;
 
 namespace Gossip.Engine;
 
@@ -14,100 +15,41 @@ namespace Gossip.Engine;
 /// </remarks>
 internal sealed class AntiEntropy(EngineContext context) : IEnginePart
 {
-    private const int BucketCountField = 1;
-    private const int BucketMaskField = 2;
-    private const int EntryField = 3;
-    private const int BitsPerByte = 8;
-
-    /// <summary>
-    /// The minimum time between two exchanges caused by gaps, in gossip intervals. It is also the average delay between a change and the next exchange.
-    /// </summary>
-    public const int GapSpacing = 4;
-
-    /// <summary>
-    /// The number of gossip rounds that the queued rumours must fill to count as a backlog. View exchanges then spread changes faster than rumours do.
-    /// </summary>
-    /// <remarks>
-    /// With such a backlog, a member receives only (fanout · packet size / statement size) statements per round, most of them twice. By contrast, one view
-    /// exchange can double what each of its two nodes knows.
-    /// </remarks>
-    private const int BacklogRounds = 4;
-
-    /// <summary>The estimated size in bytes of a statement about a member.</summary>
-    private const int StatementBytes = 48;
-
-    /// <summary>
-    /// Limits how many times per sync interval a change can shorten the wait for the next exchange. Without this limit, constant changes could make the
-    /// exchanges cost more than the rumours.
-    /// </summary>
-    private const int MaxResetsPerSyncInterval = 3;
-
     private readonly SyncWriter _writer = new(context);
+    private readonly SyncSchedule _schedule = new(context);
     private readonly Func<Member, bool> _isPeer = member => member.Slot != MemberTable.LocalSlot;
     private readonly List<Member> _toSend = [];
-    private Instant _nextPeriodic = Instant.Never;
-    private TimeSpan _wait; // the average time between two periodic exchanges; 0 while they are stopped
-    private long _seenChanges; // the value of Rumours.Changes when the wait was last shortened
-    private Instant _earliestReset = Instant.LongAgo;
-    private Instant _earliestGapExchange = Instant.LongAgo;
-    private NodeEndpoint _gapPeer;
 
     /// <summary>On a client, the present members that its contact does not know, or knows as dead. <see cref="ClientContact"/> takes them out.</summary>
     public HashSet<NodeId> UnknownToContact { get; } = [];
 
-    public Instant NextDeadline => _gapPeer.IsNone ? _nextPeriodic : Instant.Min(_nextPeriodic, _earliestGapExchange);
+    public Instant NextDeadline => _schedule.NextDeadline;
 
-    /// <summary>Starts the periodic exchanges. The first wait is short, because a new node has missed the rumours that spread while it was joining.</summary>
-    public void Start()
-    {
-        _wait = ShortestWait;
-        _nextPeriodic = context.Now.Time + WithJitter(_wait);
-    }
+    private SyncVersionSender Versions => field ??= new(context, _writer);
 
-    public void Stop()
-    {
-        _wait = TimeSpan.Zero;
-        _nextPeriodic = Instant.Never;
-        _gapPeer = default;
-    }
+    /// <inheritdoc cref="SyncSchedule.Start"/>
+    public void Start() => _schedule.Start();
+
+    public void Stop() => _schedule.Stop();
 
     public void OnTick()
     {
-        var now = context.Now.Time;
-        var isResetDue = _seenChanges != context.Rumours.Changes && now >= _earliestReset;
-        if (_wait > ShortestWait && (IsBacklogged || isResetDue))
+        _schedule.ShortenAfterChanges();
+        if (_schedule.TryTakeGapExchange(out var gapPeer))
         {
-            _seenChanges = context.Rumours.Changes;
-            _earliestReset = now + context.Timing.SyncInterval.DividedBy(MaxResetsPerSyncInterval);
-            _wait = ShortestWait;
-            _nextPeriodic = Instant.Min(_nextPeriodic, now + WithJitter(_wait));
+            StartExchange(gapPeer);
         }
 
-        if (!_gapPeer.IsNone && now >= _earliestGapExchange)
+        if (_schedule.TryTakePeriodicExchange() && context.PickPresent(_isPeer) is { } peer)
         {
-            _earliestGapExchange = now + (context.Timing.GossipInterval * GapSpacing);
-            StartExchange(_gapPeer);
-            _gapPeer = default;
-        }
-
-        if (now >= _nextPeriodic)
-        {
-            _wait = TimeSpan.Min(_wait * 2, context.Timing.SyncInterval);
-            _nextPeriodic = now + WithJitter(_wait);
-            if (context.PickPresent(_isPeer) is { } peer)
-            {
-                var writer = context.Packets.BeginDatagram();
-                _writer.WriteDigest(ref writer, ViewDigest.BucketsFor(context.Table.Count));
-                context.Packets.SendWithRumours(ref writer, peer);
-            }
+            var writer = context.Packets.BeginDatagram();
+            WriteDigest(ref writer);
+            context.Packets.SendWithRumours(ref writer, peer);
         }
     }
 
-    /// <summary>Starts an exchange with <paramref name="peer"/> soon, because this node missed a change.</summary>
-    public void OnGap(in NodeEndpoint peer)
-    {
-        _gapPeer = peer;
-    }
+    /// <inheritdoc cref="SyncSchedule.OnGap"/>
+    public void OnGap(in NodeEndpoint peer) => _schedule.OnGap(peer);
 
     /// <summary>Starts an exchange over a connection, because a datagram with the digest could be lost.</summary>
     public void StartExchange(in NodeEndpoint peer)
@@ -150,7 +92,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
 
         if (any)
         {
-            SendVersions(differing, source, sender);
+            Versions.Send(differing, source, sender);
         }
     }
 
@@ -258,7 +200,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
             return;
         }
 
-        member.MetadataRequestDeadline = context.Now.Time + (context.Timing.GossipInterval * GapSpacing);
+        member.MetadataRequestDeadline = context.Now.Time + (context.Timing.GossipInterval * SyncSchedule.GapSpacing);
         var writer = context.Packets.BeginDatagram();
         var mark = writer.Begin((int)MessageKind.SyncWant);
         SyncEntry.Of(member).Write(ref writer, EntryField);
@@ -266,95 +208,10 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
         _writer.Answer(ref writer, source, sender);
     }
 
-    private bool IsBacklogged =>
-        context.Rumours.System.Count * StatementBytes > context.Options.MaxDatagramSize * context.Timing.GossipFanout * BacklogRounds;
-
-    /// <summary>
-    /// The wait before the first exchange after a change. It is short, so that a member that missed the rumour catches up soon. Each exchange then doubles
-    /// the wait, as in Trickle (Levis et al. 2004, RFC 6206).
-    /// </summary>
-    private TimeSpan ShortestWait => context.Timing.GossipInterval * GapSpacing;
-
-    /// <summary>Returns a random time between 0.5 and 1.5 periods, so that nodes that started together do not act in lockstep.</summary>
-    private TimeSpan WithJitter(TimeSpan period) => period.DividedBy(2) + context.Random.NextDuration(period);
-
-    private static int MaskSize(int buckets) => (buckets + BitsPerByte - 1) / BitsPerByte;
-
     private static bool IsNewer(Member member, in SyncEntry theirs)
     {
         var ours = SyncEntry.Of(member);
         return theirs.Subject.Id.IsNone || ours.HasNewerStateThan(theirs) || ours.HasNewerMetadataThan(theirs);
-    }
-
-    /// <summary>Sends the versions of all members in the differing buckets, in as many frames as needed.</summary>
-    private void SendVersions(ReadOnlySpan<bool> differing, in PacketSource source, Member? sender)
-    {
-        Span<byte> mask = stackalloc byte[MaskSize(differing.Length)];
-        using var buckets = new ViewBuckets(context.Table, differing, context.Timing, context.Now.Time);
-        var bucket = 0;
-        while (bucket < differing.Length)
-        {
-            var writer = context.Packets.BeginFrame();
-            var mark = writer.Begin((int)MessageKind.SyncVersions);
-            mask.Clear();
-            for (; bucket < differing.Length; bucket++)
-            {
-                if (!differing[bucket])
-                {
-                    continue;
-                }
-
-                var start = writer.Position;
-                WriteBucket(ref writer, buckets, bucket);
-                if (writer.Overflowed || writer.Remaining < SyncWriter.StatementReserve)
-                {
-                    writer.Rollback(start);
-                    if (mask.IndexOfAnyExcept((byte)0) >= 0)
-                    {
-                        break; // retry this bucket in the next frame
-                    }
-
-                    // This bucket alone is larger than a frame. If the digest had few buckets, restart the exchange with more, which makes each one smaller. If
-                    // the digest already had the maximum number, skip the bucket. If that case also caused a restart, an attacker could fill a bucket with fake
-                    // members and make both sides restart the exchange forever.
-                    if (differing.Length < ViewDigest.MaxBuckets)
-                    {
-                        RestartExchange(source, sender);
-                        return;
-                    }
-
-                    continue;
-                }
-
-                mask[bucket / BitsPerByte] |= (byte)(1 << (bucket % BitsPerByte));
-            }
-
-            if (mask.IndexOfAnyExcept((byte)0) < 0)
-            {
-                return;
-            }
-
-            writer.Number(BucketCountField, (ulong)differing.Length);
-            writer.Bytes(BucketMaskField, mask);
-            writer.End(mark);
-            _writer.Answer(ref writer, source, sender);
-        }
-    }
-
-    private void WriteBucket(ref WireWriter writer, in ViewBuckets buckets, int bucket)
-    {
-        for (var slot = buckets.First(bucket); slot != ViewBuckets.End; slot = buckets.Next(slot))
-        {
-            SyncEntry.Of(context.Table[slot]!).Write(ref writer, EntryField);
-        }
-    }
-
-    /// <summary>Sends a digest with the maximum number of buckets, so that the other side answers with the differences.</summary>
-    private void RestartExchange(in PacketSource source, Member? sender)
-    {
-        var writer = context.Packets.BeginFrame();
-        _writer.WriteDigest(ref writer, ViewDigest.MaxBuckets);
-        _writer.Answer(ref writer, source, sender);
     }
 
     /// <summary>

@@ -91,7 +91,7 @@ public class AntiEntropyTests
         var gaps = Comparisons(calm * 2, now => now == calm).Where(at => at > calm).Prepend(calm).ToList();
         var waits = gaps.Zip(gaps.Skip(1), (before, after) => after - before).ToList();
 
-        var shortest = timing.GossipInterval * AntiEntropy.GapSpacing;
+        var shortest = timing.GossipInterval * SyncSchedule.GapSpacing;
         Assert.InRange(waits[0], shortest / 2, shortest * 1.5);
         Assert.InRange(waits[1], shortest, shortest * 3);
         Assert.InRange(waits[2], shortest * 2, shortest * 6);
