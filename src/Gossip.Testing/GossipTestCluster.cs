@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Microsoft.Extensions.Logging;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Gossip.Containers.Tests.Clusters;
 using Gossip.Containers.Tests.Images;
-using Gossip.Engine;
 using Gossip.Simulation;
+using Gossip.Swim;
 using Gossip.Tests;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Gossip;
-using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Messaging;
+using Gossip.Paxos;
 using Microsoft.Win32.SafeHandles;
 
 namespace Everyday.Bench.Floors;

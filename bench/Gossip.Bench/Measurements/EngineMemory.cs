@@ -1,6 +1,6 @@
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Wire;
 
 namespace Gossip.Bench.Measurements;

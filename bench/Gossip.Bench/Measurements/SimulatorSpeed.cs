@@ -14,7 +14,7 @@ internal static class SimulatorSpeed
 
     public static async Task<(double All, double Slowest)> MeasureAsync()
     {
-        var project = Path.Combine(SourceTree.FindRoot() ?? throw new MeasurementException("the sources were not found"), "test", "Gossip.Simulation");
+        var project = Path.Combine(SourceTree.FindRoot() ?? throw new MeasurementException("the sources were not found"), "test", "Harnesses", "Gossip.Simulation");
         var (succeeded, output) = await ShellCommand.RunAsync("dotnet", "run", "-c", "Release", "--project", project, "--", "--jobs", "1", "--seeds", Seeds);
         var rows = output.Split('\n').SkipWhile(line => !line.StartsWith(Heading, StringComparison.Ordinal)).Skip(1).TakeWhile(line => line.Trim().Length > 0).ToArray();
         if (!succeeded || rows.Length == 0)

@@ -1,4 +1,4 @@
-using Gossip.Registers;
+using Gossip.PaxosHost;
 using Gossip.Runtime;
 
 namespace Gossip.Node;

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
 using Gossip.Discovery;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
 
 namespace Gossip.Node;

@@ -1,6 +1,6 @@
 using Gossip.Coordination;
-using Gossip.Engine;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Tables;
 
 namespace Gossip.Node;

@@ -37,7 +37,7 @@ public sealed class NodeImage : IAsyncLifetime
     internal string Prefix { get; } = $"gossip-{Run}";
 
     /// <summary>The folder of the program's project.</summary>
-    private static string Project => Path.Combine(Here.Parent!.Parent!.Parent!.Parent!.Parent!.FullName, "test", "Gossip.NodeProgram");
+    private static string Project => Path.Combine(Here.Parent!.Parent!.Parent!.Parent!.Parent!.FullName, "test", "Programs", "Gossip.NodeProgram");
 
     /// <summary>The compiled node, from the output of these tests.</summary>
     private static string Program => Path.Combine(Project, "bin", Here.Parent!.Name, Here.Name);

@@ -7,7 +7,7 @@ namespace Gossip.Tests.Architecture;
 /// <summary>A pump counts its time from its own start, and the node's clock from another origin. No module may have instants of both.</summary>
 public sealed partial class ClockTests
 {
-    private static readonly string[] ModulesWithPumps = ["Engine", "Agreement", "Runtime", "Registers", "Tables", "Silos", "Operations", "Coordination"];
+    private static readonly string[] ModulesWithPumps = ["Swim", "Paxos", "Runtime", "PaxosHost", "Tables", "Silos", "Operations", "Coordination"];
 
     [Fact]
     public void Module_with_a_pump_reads_no_instant_from_the_clock_of_its_node()
@@ -23,7 +23,7 @@ public sealed partial class ClockTests
     {
         var readers = FindModules(PumpTime());
 
-        Assert.Contains("Registers", readers);
+        Assert.Contains("PaxosHost", readers);
         Assert.Empty(readers.Except(ModulesWithPumps).Except(["Primitives"]));
     }
 
@@ -32,8 +32,7 @@ public sealed partial class ClockTests
         var core = Path.Combine(RepositoryFile.Folder, "src", "Gossip");
         return Directory.GetFiles(core, "*.cs", SearchOption.AllDirectories)
             .Where(file => code.IsMatch(File.ReadAllText(file)))
-            .Select(file => Path.GetRelativePath(core, file).Split(Path.DirectorySeparatorChar))
-            .Select(static folders => folders[0])
+            .Select(file => CoreFolder.Of(Path.GetRelativePath(core, file)).Module)
             .Where(static module => module is not ("bin" or "obj"))
             .ToHashSet(StringComparer.Ordinal);
     }

@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Architecture;
 
 /// <summary>
-/// A module is a folder of <c>src/Gossip</c>. The table in <c>ARCHITECTURE.md</c> lists the modules that each module may use, and these tests
+/// A module is a folder in a layer of <c>src/Gossip</c>. The table in <c>ARCHITECTURE.md</c> lists the modules that each module may use, and these tests
 /// compare it with the source. A type belongs to the module of its file.
 /// </summary>
 [Slow]
@@ -57,19 +57,35 @@ public sealed partial class ModuleDependencyTests
         Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
+    /// <summary>A module uses only those above it in the table. So it uses no later layer, if the table has the layers of the folders in their order.</summary>
+    [Fact]
+    public void Table_has_each_module_in_its_layer_and_the_layers_in_their_order()
+    {
+        string[] layers = ["Common", "Network", "Membership", "Communication", "Consensus", "Node", "Hosting"];
+        var listed = ReadRows().ConvertAll(static cells => new CoreFolder(cells[1].Trim('`'), cells[2].Trim('`')));
+        var folders = Library.Value.SyntaxTrees.Where(static tree => tree.FilePath.Length > 0).Select(static tree => CoreFolder.Of(FileOf(tree)));
+
+        Assert.Equal(listed.ToHashSet(), folders.ToHashSet());
+        Assert.Equal(layers.SelectMany(layer => listed.Where(row => row.Layer == layer)), listed);
+    }
+
+    private static List<string[]> ReadRows()
+    {
+        var table = RepositoryFile.Read("ARCHITECTURE.md").Split("| Layer | Module | Holds | May use |\n")[1].Split("\n\n")[0];
+        return [.. table.Split('\n').Skip(1).Select(static row => row.Split('|', StringSplitOptions.TrimEntries))];
+    }
+
     /// <summary>Reads the modules that each module may use. They are above it in the table, so there is no cycle.</summary>
     private static Dictionary<string, string[]> ReadTable()
     {
         var allowed = new Dictionary<string, string[]>();
-        var table = RepositoryFile.Read("ARCHITECTURE.md").Split("| Module | Holds | May use |\n")[1].Split("\n\n")[0];
-        foreach (var row in table.Split('\n').Skip(1))
+        foreach (var cells in ReadRows())
         {
-            var cells = row.Split('|', StringSplitOptions.TrimEntries);
-            string[] mayUse = cells[3] == "all above" ? [.. allowed.Keys] : [.. Quoted().Matches(cells[3]).Select(static name => name.Value)];
+            string[] mayUse = cells[4] == "all above" ? [.. allowed.Keys] : [.. Quoted().Matches(cells[4]).Select(static name => name.Value)];
             Assert.All(
                 mayUse,
-                used => Assert.True(allowed.ContainsKey(used), $"ARCHITECTURE.md: {cells[1]} may use '{used}', which is not above it."));
-            allowed.Add(cells[1].Trim('`'), mayUse);
+                used => Assert.True(allowed.ContainsKey(used), $"ARCHITECTURE.md: {cells[2]} may use '{used}', which is not above it."));
+            allowed.Add(cells[2].Trim('`'), mayUse);
         }
 
         return allowed;
@@ -133,10 +149,7 @@ public sealed partial class ModuleDependencyTests
 
     private static string FileOf(SyntaxTree tree) => Path.GetRelativePath(Source, tree.FilePath).Replace('\\', '/');
 
-    private static string ModuleOf(SyntaxTree tree) => FileOf(tree).Split('/') switch
-    {
-        var path => path[0],
-    };
+    private static string ModuleOf(SyntaxTree tree) => CoreFolder.Of(FileOf(tree)).Module;
 
     [GeneratedRegex("(?<=`)\\w+(?=`)")]
     private static partial Regex Quoted();

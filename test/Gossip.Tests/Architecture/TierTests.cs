@@ -52,7 +52,7 @@ public sealed partial class TierTests
 
     [Fact]
     public void No_test_depends_on_a_benchmark() => Assert.DoesNotContain(
-        Directory.GetDirectories(Path.Combine(RepositoryFile.Folder, "test")).SelectMany(static project => Directory.GetFiles(project, "*.csproj")),
+        Directory.GetFiles(Path.Combine(RepositoryFile.Folder, "test"), "*.csproj", SearchOption.AllDirectories),
         static project => File.ReadAllText(project).Contains("bench/", StringComparison.Ordinal));
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed partial class TierTests
     private static List<Source> ReadSources() =>
     [
         .. from project in Directory.GetDirectories(Path.Combine(RepositoryFile.Folder, "test"), "*.Tests")
-            .Append(Path.Combine(RepositoryFile.Folder, "test", Kit))
+            .Append(Path.Combine(RepositoryFile.Folder, "test", "Harnesses", Kit))
            from file in Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories)
            let name = Path.GetFileName(file).Split('.')[0]
            where !Harmless.Contains(name) && Path.GetRelativePath(project, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj" or "Programs")

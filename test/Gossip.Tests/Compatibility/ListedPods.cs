@@ -8,10 +8,10 @@ internal sealed class ListedPods : IAsyncDisposable
     private readonly string _list = Path.GetTempFileName(), _cluster = $"pods-{Guid.NewGuid():N}";
     private readonly List<ReleasedNode> _running = [];
 
-    /// <summary>The program of test/Gossip.Compatibility, built with the present source.</summary>
+    /// <summary>The program of test/Programs/Gossip.Compatibility, built with the present source.</summary>
     public static string Today { get; } = Path.Combine(
         RepositoryFile.Folder,
-        "test/Gossip.Compatibility",
+        "test/Programs/Gossip.Compatibility",
         Path.GetRelativePath(Path.Combine(RepositoryFile.Folder, "test", "Gossip.Tests"), AppContext.BaseDirectory),
         "Gossip.Compatibility.dll");
 

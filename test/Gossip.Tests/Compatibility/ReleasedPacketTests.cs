@@ -1,10 +1,10 @@
 using System.Globalization;
-using Gossip.Agreement;
+using Gossip.ByteStreams;
 using Gossip.Messaging;
-using Gossip.Registers;
-using Gossip.Streams;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Tables;
-using Gossip.Tests.Agreement;
+using Gossip.Tests.Paxos;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
@@ -12,7 +12,7 @@ using Xunit;
 namespace Gossip.Tests.Compatibility;
 
 /// <summary>
-/// Packets recorded from version 0.1 (see test/Gossip.Compatibility) have the same meaning as those that this version writes from the same inputs.
+/// Packets recorded from version 0.1 (see test/Programs/Gossip.Compatibility) have the same meaning as those that this version writes from the same inputs.
 /// </summary>
 public sealed class ReleasedPacketTests
 {

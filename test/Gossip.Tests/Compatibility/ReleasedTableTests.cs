@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Compatibility;
 
-/// <summary>Data directories written by version 0.1 (see test/Gossip.Compatibility) open with all their data.</summary>
+/// <summary>Data directories written by version 0.1 (see test/Programs/Gossip.Compatibility) open with all their data.</summary>
 [Real]
 public sealed class ReleasedTableTests : IAsyncDisposable
 {

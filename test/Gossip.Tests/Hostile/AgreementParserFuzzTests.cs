@@ -1,6 +1,6 @@
-using Gossip.Agreement;
-using Gossip.Registers;
-using Gossip.Tests.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
+using Gossip.Tests.Paxos;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
-using Gossip.Tests.Agreement;
+using Gossip.Tests.Paxos;
 using Gossip.Wire;
 using Xunit;
 

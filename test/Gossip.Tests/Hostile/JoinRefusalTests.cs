@@ -1,6 +1,6 @@
-using Gossip.Engine;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Node;
+using Gossip.Tests.Swim;
 using Xunit;
 
 namespace Gossip.Tests.Hostile;
@@ -64,7 +64,7 @@ public sealed class JoinRefusalTests
     {
         var newcomer = new EngineHarness(name);
         newcomer.Do((engine, now) => engine.Start(now, joining: true));
-        newcomer.Do((engine, now) => engine.ChangeMetadata(now, [new(Gossip.Engine.MetadataKind.Tag, "mine", true)]));
+        newcomer.Do((engine, now) => engine.ChangeMetadata(now, [new(Gossip.Swim.MetadataKind.Tag, "mine", true)]));
         newcomer.Do((engine, now) => engine.Join(now, host.Options.Endpoint, Token));
         host.Receive(new PacketSource(default, 1), newcomer.Take().Single().Bytes);
         reply = host.Take().Single().Bytes;

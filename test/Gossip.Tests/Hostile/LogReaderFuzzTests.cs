@@ -1,6 +1,6 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
-using Gossip.Tests.Agreement.Storage;
+using Gossip.Paxos;
+using Gossip.Tests.Paxos.Storage;
 using Xunit;
 
 namespace Gossip.Tests.Hostile;

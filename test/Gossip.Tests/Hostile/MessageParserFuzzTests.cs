@@ -1,7 +1,7 @@
 using System.Text;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;

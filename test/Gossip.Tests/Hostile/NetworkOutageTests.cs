@@ -1,9 +1,9 @@
 using System.Net.Sockets;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Testing;
-using Gossip.Tests.Engine;
+using Gossip.Tests.Swim;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
 using Xunit;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Gossip.Engine;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Node;
+using Gossip.Tests.Swim;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Gossip.Transport;

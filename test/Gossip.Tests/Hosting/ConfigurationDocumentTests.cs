@@ -3,9 +3,9 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Gossip.Discovery;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Tables;
 using Gossip.Tests.Wire;
 using Gossip.Topics;
@@ -90,9 +90,9 @@ public sealed partial class ConfigurationDocumentTests
             StoreTransaction.MaxCount,
             StoreTransaction.MaxSize,
             global::Gossip.Coordination.CoordinationLimits.MaxBytes,
-            global::Gossip.Agreement.Sessions.MaxOutstanding,
-            global::Gossip.Agreement.Configuration.MaxAcceptors,
-            global::Gossip.Agreement.Configuration.MaxBootstrapNodes,
+            global::Gossip.Paxos.Sessions.MaxOutstanding,
+            global::Gossip.Paxos.Configuration.MaxAcceptors,
+            global::Gossip.Paxos.Configuration.MaxBootstrapNodes,
             SeedSources.MaxSeeds,
             SeedResolver.MaxEndpoints,
             FileSeeds.MaxBytes,

@@ -1,6 +1,6 @@
 using System.Net;
-using Gossip.Agreement;
 using Gossip.Node;
+using Gossip.Paxos;
 using Xunit;
 
 namespace Gossip.Tests.Node;

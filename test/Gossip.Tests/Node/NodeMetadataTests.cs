@@ -1,4 +1,4 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Xunit;

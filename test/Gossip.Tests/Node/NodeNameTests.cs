@@ -1,5 +1,5 @@
-using Gossip.Engine;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Xunit;

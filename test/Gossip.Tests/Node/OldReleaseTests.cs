@@ -1,5 +1,5 @@
-using Gossip.Engine;
 using Gossip.Hosting;
+using Gossip.Swim;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 

@@ -1,7 +1,7 @@
-using Gossip.Engine;
 using Gossip.Runtime;
 using Gossip.Silos;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
+using Gossip.Tests.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;

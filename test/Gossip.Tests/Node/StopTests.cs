@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Gossip.Wire;

@@ -1,5 +1,5 @@
-using Gossip.Engine;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
+using Gossip.Tests.Swim;
 using Xunit;
 
 namespace Gossip.Tests.Performance;

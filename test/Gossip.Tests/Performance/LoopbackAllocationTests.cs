@@ -1,9 +1,9 @@
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Security;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Security;
+using Gossip.Tests.Swim;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging.Abstractions;

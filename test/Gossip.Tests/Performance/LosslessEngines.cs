@@ -1,6 +1,6 @@
-using Gossip.Engine;
 using Gossip.Primitives;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
+using Gossip.Tests.Swim;
 using Gossip.Wire;
 
 namespace Gossip.Tests.Performance;

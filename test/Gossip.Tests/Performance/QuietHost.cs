@@ -1,7 +1,7 @@
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Tests.Engine;
+using Gossip.Tests.Swim;
 using Gossip.Transport;
 using Gossip.Wire;
 

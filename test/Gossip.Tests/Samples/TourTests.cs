@@ -47,7 +47,7 @@ public sealed class TourTests
 
     private static async Task<(int ExitCode, string Output)> RunAsync(string program, params string[] arguments)
     {
-        var folder = program == Tour ? "samples" : "test";
+        var folder = program == Tour ? "samples" : "test/Programs";
         await using var process = SampleProcess.StartAssembly(BuiltProgram.Find(folder, program), arguments);
         return (await process.WaitForExitAsync(), process.Output);
     }

@@ -1,6 +1,6 @@
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Simulation;
+using Gossip.Swim;
 using Gossip.Wire;
 using Xunit;
 

@@ -6,7 +6,7 @@ namespace Gossip.Tests.Simulation;
 /// <summary>
 /// Whole nodes in simulated time. Their users send messages and requests, publish and open streams, while connections break, partitions occur and
 /// processes crash. It runs in a process of its own, because it needs the thread pool alone. This command runs more seeds: <c>dotnet run -c Release
-/// --project test/Gossip.World -- messages 1 1000</c>.
+/// --project test/Harnesses/Gossip.World -- messages 1 1000</c>.
 /// </summary>
 public sealed class MessagingSimulationTests(WorldProcess world) : IClassFixture<WorldProcess>
 {

@@ -5,7 +5,7 @@ using Gossip.Tests.Wire;
 namespace Gossip.Tests.Simulation;
 
 /// <summary>
-/// Runs <c>test/Gossip.World</c>, which needs a thread pool for itself.
+/// Runs <c>test/Harnesses/Gossip.World</c>, which needs a thread pool for itself.
 /// The tests of a class share it, because compiling its code takes as long as most scenarios.
 /// </summary>
 public sealed class WorldProcess : IAsyncDisposable
@@ -24,7 +24,7 @@ public sealed class WorldProcess : IAsyncDisposable
     {
         var tests = Path.Combine(RepositoryFile.Folder, "test");
         var built = Path.GetRelativePath(Path.Combine(tests, "Gossip.Tests"), AppContext.BaseDirectory);
-        _process ??= TestProcess.Start("dotnet", "exec", Path.Combine(tests, "Gossip.World", built, "Gossip.World.dll"), "-");
+        _process ??= TestProcess.Start("dotnet", "exec", Path.Combine(tests, "Harnesses", "Gossip.World", built, "Gossip.World.dll"), "-");
         await _process.WriteLineAsync(arguments);
         var output = new StringBuilder();
         while (true)

@@ -91,7 +91,7 @@ internal sealed class Campaign(bool showsLog, Action<IServiceCollection>? bug)
             Console.WriteLine($"  It is a known limit: {limit}");
         }
 
-        Console.WriteLine($"  To repeat it: dotnet run --project test/Gossip.World -- {play.Command} --log");
+        Console.WriteLine($"  To repeat it: dotnet run --project test/Harnesses/Gossip.World -- {play.Command} --log");
     }
 
     private void Fail(string report)

@@ -1,5 +1,5 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Tables;
 using Xunit;
 

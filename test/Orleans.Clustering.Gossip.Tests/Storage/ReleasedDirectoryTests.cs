@@ -10,7 +10,7 @@ using static Gossip.Compatibility.StoredValues;
 
 namespace Orleans.Clustering.Gossip.Tests;
 
-/// <summary>Opens data directories that silos of earlier versions wrote, and a backup (see test/Gossip.Compatibility).</summary>
+/// <summary>Opens data directories that silos of earlier versions wrote, and a backup (see test/Programs/Gossip.Compatibility).</summary>
 [Real]
 public sealed class ReleasedDirectoryTests : IDisposable
 {

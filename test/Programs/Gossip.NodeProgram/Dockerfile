@@ -16,7 +16,7 @@ COPY . /app/
 
 FROM ${DOTNET_SDK} AS sources
 COPY . /src/
-RUN dotnet publish /src/test/Gossip.NodeProgram -o /published
+RUN dotnet publish /src/test/Programs/Gossip.NodeProgram -o /published
 
 FROM runtime
 COPY --from=sources /published/ /app/

@@ -1,6 +1,6 @@
 // The node that tests run in containers and pods. It is configured by environment variables, and reports its state over HTTP.
 //
-//   docker compose -f test/Gossip.NodeProgram/compose.yaml up --scale node=5
+//   docker compose -f test/Programs/Gossip.NodeProgram/compose.yaml up --scale node=5
 //
 // GossipOptions are set by variables such as Gossip__ClusterName, Gossip__Seeds__0, Gossip__Tags__0, Gossip__Metadata__name and
 // Gossip__Table__Expect. ASPNETCORE_URLS sets the address for HTTP. With Silo=true the node is an Orleans silo, too.

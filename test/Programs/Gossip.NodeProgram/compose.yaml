@@ -2,7 +2,7 @@
 #
 #   export DOTNET_SDK=... ASPNET_RUNTIME=...    the official images of the .NET 11 SDK and of the ASP.NET Core 11 runtime
 #   export GOSSIP_KEY=$(openssl rand -base64 32)
-#   docker compose -f test/Gossip.NodeProgram/compose.yaml up --build --scale node=5
+#   docker compose -f test/Programs/Gossip.NodeProgram/compose.yaml up --build --scale node=5
 #
 # Three nodes create the table, and more nodes can join later. `docker compose ... port --index 1 node 8080` prints the
 # address at which a node serves /status and /health.
@@ -10,8 +10,8 @@
 services:
   node:
     build:
-      context: ../..
-      dockerfile: test/Gossip.NodeProgram/Dockerfile
+      context: ../../..
+      dockerfile: test/Programs/Gossip.NodeProgram/Dockerfile
       args:
         DOTNET_SDK: ${DOTNET_SDK:?name the official image of the .NET 11 SDK}
         ASPNET_RUNTIME: ${ASPNET_RUNTIME:?name the official image of the ASP.NET Core 11 runtime}

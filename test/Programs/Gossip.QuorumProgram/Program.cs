@@ -1,7 +1,7 @@
 // A linearizable table without a database, and how it behaves when processes die. Three processes on this machine store the table. First
 // the coordinator (the node that commits writes) is killed with `kill -9`. Then the cluster loses its majority, and regains it.
 //
-//   dotnet run --project test/Gossip.QuorumProgram
+//   dotnet run --project test/Programs/Gossip.QuorumProgram
 //
 // How it works: this program starts itself three times as a node (Nodes/NodeHost.cs). It
 // controls the nodes through their standard input and output. The steps are in Tour/. Each step verifies what its title claims, and the

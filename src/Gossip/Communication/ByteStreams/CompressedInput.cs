@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// Decompresses the input of a stream. It decompresses only as much as the reader asks for, so a small malicious input cannot exhaust memory.

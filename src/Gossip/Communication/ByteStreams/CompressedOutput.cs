@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Gossip.Transport;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// Compresses the output of a stream. Written bytes are compressed immediately into the underlying pipe, which buffers them until the next flush. A

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
-using Gossip.Streams;
+using Gossip.ByteStreams;
 using Gossip.Wire;
 
 namespace Gossip;

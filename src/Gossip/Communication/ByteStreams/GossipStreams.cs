@@ -1,6 +1,6 @@
+using Gossip.ByteStreams;
 using Gossip.Messaging;
 using Gossip.Runtime;
-using Gossip.Streams;
 
 namespace Gossip;
 

@@ -1,6 +1,6 @@
 using Gossip.Messaging;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// A pending request to open a stream. It is completed by the other side's answer, a timeout, cancellation, or the loss of the other node. If these

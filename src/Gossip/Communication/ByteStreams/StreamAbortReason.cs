@@ -1,5 +1,5 @@
+using Gossip.ByteStreams;
 using Gossip.Primitives;
-using Gossip.Streams;
 
 namespace Gossip;
 

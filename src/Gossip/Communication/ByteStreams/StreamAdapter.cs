@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Gossip.Transport;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// Wraps a <see cref="GossipStream"/> as a <see cref="Stream"/>. It reports errors as <see cref="IOException"/>, because that is what callers of a

@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Runtime;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The counters behind the stream metrics. They count from the start of the node.</summary>
 internal sealed class StreamCounters

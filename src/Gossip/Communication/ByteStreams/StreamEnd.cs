@@ -1,7 +1,7 @@
 using Gossip.Messaging;
 using Gossip.Primitives;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The reason why a stream, or one direction of it, ends early.</summary>
 internal readonly record struct StreamEnd(StreamAbortReason Reason, string Text)

@@ -1,4 +1,4 @@
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>One registered handler, and its calls that have not ended. The slot of its stream identifies a call. Thread-safe.</summary>
 internal sealed class StreamHandler(Func<GossipStream, CancellationToken, Task> handle)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Gossip.Messaging;
 using Gossip.Runtime;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>Holds the handlers for incoming streams, and runs them. Thread-safe.</summary>
 internal sealed class StreamHandlers(INodeContext host, MessagingService messages)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The reader of a stream's input. It reports consumed bytes to the stream, which grants flow-control credit for them.</summary>
 internal sealed class StreamInput(PipeReader pipe, GossipStream stream) : PipeReader

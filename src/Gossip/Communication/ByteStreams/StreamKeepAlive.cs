@@ -1,4 +1,4 @@
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// Runs the keep-alive callback periodically while the node has streams. Without keep-alives, the connection of a silent stream would be closed after the

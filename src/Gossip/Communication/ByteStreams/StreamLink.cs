@@ -3,7 +3,7 @@ using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// Multiplexes the streams on one connection between two nodes. It passes each received frame to its stream. The streams take turns sending while the

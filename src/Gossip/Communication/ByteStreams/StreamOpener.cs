@@ -3,7 +3,7 @@ using Gossip.Messaging;
 using Gossip.Runtime;
 using Gossip.Wire;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// Sends requests to open streams, and waits for the answers. A request is retried only if it could not be sent, so a handler never runs twice for

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The writer of a stream's output. It tells the stream when there are bytes to send.</summary>
 internal sealed class StreamOutput(PipeWriter pipe, GossipStream stream) : PipeWriter

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The parameters that a stream was opened with, and the options of its pipes.</summary>
 internal sealed record StreamParameters(

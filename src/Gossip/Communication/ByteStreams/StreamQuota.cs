@@ -1,6 +1,6 @@
 using Gossip.Messaging;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>Limits the number of streams, in total and per peer. A stream counts until it has ended and its handler has returned.</summary>
 internal sealed class StreamQuota(int limit, int limitPerPeer)

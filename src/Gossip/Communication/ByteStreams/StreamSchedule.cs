@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>Decides which stream of a connection sends the next frame: first those with an urgent frame, then the others round-robin.</summary>
 /// <typeparam name="T">The type of a stream.</typeparam>

@@ -7,7 +7,7 @@ using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>Opens and accepts the streams of a node, and passes their frames to them. Thread-safe.</summary>
 /// <remarks>Packets are handled on the connections' read loops, so that code must not block, and must not throw for any input.</remarks>

@@ -1,4 +1,4 @@
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// A stream's slot in the <see cref="StreamQuota"/>. The slot is freed when all holders have released it: the stream, and its handler if there is

@@ -1,4 +1,4 @@
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>
 /// The kinds of frames that one side of a stream may need to send. <see cref="Answer"/> accepts the stream, and <see cref="Reset"/> aborts it.

@@ -1,7 +1,7 @@
 using Gossip.Wire;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 internal static partial class StreamingLog
 {

@@ -1,4 +1,4 @@
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The bytes by which the receive windows of a node's streams may grow, all together. Thread-safe.</summary>
 /// <param name="maxWindow">The largest window of one stream.</param>

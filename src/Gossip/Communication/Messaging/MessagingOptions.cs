@@ -1,5 +1,5 @@
-using Gossip.Engine;
 using Gossip.Messaging;
+using Gossip.Swim;
 
 namespace Gossip;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Wire;
 
 namespace Gossip.Operations;

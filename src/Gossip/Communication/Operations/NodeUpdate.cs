@@ -1,4 +1,4 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Wire;
 
 namespace Gossip;

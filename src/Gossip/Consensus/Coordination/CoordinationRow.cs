@@ -1,5 +1,5 @@
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Wire;
 
 namespace Gossip.Coordination;

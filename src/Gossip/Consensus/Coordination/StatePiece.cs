@@ -20,7 +20,7 @@ internal readonly partial record struct StatePiece(
     /// <summary>The size at which a piece is complete. Encoding or applying it takes a few milliseconds, so it barely delays voting.</summary>
     private const int UsualBytes = 256 * 1024;
 
-    /// <inheritdoc cref="Agreement.IRegisterState.PiecesSince"/>
+    /// <inheritdoc cref="Paxos.IRegisterState.PiecesSince"/>
     public static IEnumerable<byte[]> Between(CoordinationState basis, CoordinationState state, int pieceBytes = UsualBytes)
     {
         if (ReferenceEquals(basis, state))
@@ -65,7 +65,7 @@ internal readonly partial record struct StatePiece(
         }
     }
 
-    /// <inheritdoc cref="Agreement.IRegisterState.WithPiece"/>
+    /// <inheritdoc cref="Paxos.IRegisterState.WithPiece"/>
     public CoordinationState? ApplyTo(CoordinationState state)
     {
         EntryEdit[] edits = [.. Written.Select(static put => new EntryEdit(put.Key, put)), .. Removed.Select(static gone => new EntryEdit(gone.Key, null))];

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The state that the parts of an <see cref="AgreementEngine"/> share: the node's three roles, its register, and the other members.</summary>
 internal sealed class AgreementContext : IClientNetwork

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// One node's part in the agreement on a register, a value that a few members decide by majority. It routes each input to the part that handles it:

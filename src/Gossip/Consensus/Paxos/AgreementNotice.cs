@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The information that a node announces by gossip about its storage (where its acceptor keeps its state), its vote and its register. The notice changes when

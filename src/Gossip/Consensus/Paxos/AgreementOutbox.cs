@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The output of an <see cref="AgreementEngine"/>: messages to send and results to report. The engine's owner processes and clears the lists after each call

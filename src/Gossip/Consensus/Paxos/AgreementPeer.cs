@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Another member, as this node knows it from gossip.</summary>
 /// <param name="Id">The member's identity.</param>

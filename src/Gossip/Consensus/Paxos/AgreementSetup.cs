@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The settings of a node's <see cref="AgreementEngine"/>, taken from the node's options and its storage.</summary>
 internal sealed record AgreementSetup

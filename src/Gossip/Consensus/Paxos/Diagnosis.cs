@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Explains why changes cannot be decided, for exception messages and status reports.</summary>
 internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrapper)

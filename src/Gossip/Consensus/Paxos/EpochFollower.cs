@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Follows the register from epoch to epoch, and decides when the node switches to another register. An epoch is the period in which one list of voters

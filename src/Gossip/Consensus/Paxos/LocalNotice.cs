@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Keeps the notice that this node announces by gossip. Pure (no I/O or clocks).</summary>
 internal sealed class LocalNotice(AgreementContext context, Bootstrapper bootstrapper, ReplicaObserver replicaObserver, VoterHandover handover)

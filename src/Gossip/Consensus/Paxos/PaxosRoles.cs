@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Connects the node's three roles in CASPaxos to the messages that it receives and sends. Pure (no I/O or clocks). A write takes these steps:

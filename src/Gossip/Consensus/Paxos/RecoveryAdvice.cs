@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Decides when to advise a manual recovery, and formats the advice. A needless recovery can split the cluster.</summary>
 /// <remarks>

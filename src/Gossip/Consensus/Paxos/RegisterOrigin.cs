@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Identifies a register (a value that voters agree on) and its voters, so that nodes can find it. The membership table stores one such record, for the

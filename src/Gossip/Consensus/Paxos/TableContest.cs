@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Decides which of two tables without data directories goes on when their members meet. Both sides come to the same result. Pure.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The state of a voter as one node sees it.</summary>
 /// <param name="State">The state.</param>

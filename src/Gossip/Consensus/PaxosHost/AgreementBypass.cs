@@ -1,9 +1,9 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Wire;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Lets the small packets of a register, such as votes and renewals, overtake large frames. After an answer to or from a member has been late, they are copied

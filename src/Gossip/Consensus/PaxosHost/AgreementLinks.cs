@@ -1,11 +1,11 @@
 using System.Runtime.InteropServices;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Gossip.Transport;
 using Gossip.Wire;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>A decoded agreement message, with the generation of the node that made the original request.</summary>
 internal sealed record AgreementMessage(ulong Generation, object Body)

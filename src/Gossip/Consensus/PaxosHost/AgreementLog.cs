@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Log messages about registers. A register is a value that is replicated by consensus: either the table or the lock store. Its voters are the members that

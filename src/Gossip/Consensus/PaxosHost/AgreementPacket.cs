@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Encodes and decodes the packets of the agreement (consensus) protocol. A packet has the common header, followed by one message and the generation of the

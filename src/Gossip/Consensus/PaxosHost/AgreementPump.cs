@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Feeds queued items to a node's agreement engine, and then processes the engine's output (the outbox). A message is usually handled on the thread that

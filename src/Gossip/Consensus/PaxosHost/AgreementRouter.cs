@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Carries messages between a register's engine and the other nodes. Messages to this node are queued as if they had been received, and a vote leaves only

@@ -1,6 +1,6 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Derives the status of a register from gossip, for a node that has not opened the register and so has no engine to ask.</summary>
 internal static class AnnouncedStatus

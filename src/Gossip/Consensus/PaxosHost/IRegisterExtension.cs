@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Additional logic for a register, such as lock handling, that runs on the same pump as the register's engine.</summary>
 internal interface IRegisterExtension

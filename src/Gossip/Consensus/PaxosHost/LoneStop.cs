@@ -1,6 +1,6 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Shortens the calls of a node that stops after a majority of the voters has left. Each would hold up the stop, and then fail.</summary>
 internal static class LoneStop

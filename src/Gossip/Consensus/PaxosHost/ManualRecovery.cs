@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Recovers a register unless it works, so that an operator need not know which of the registers is down.</summary>
 internal static class ManualRecovery

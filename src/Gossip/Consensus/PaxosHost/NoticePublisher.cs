@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Gossips two values about a replicated register (the table or the lock store). The notice (<c>AgreementNotice</c>) describes this node's replica, vote and

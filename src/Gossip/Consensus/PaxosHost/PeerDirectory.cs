@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Silos;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Extracts from a cluster view what the other members announce about a replicated register (the table or the lock store). Each member's

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// A read or change that is waiting for its result from the agreement engine. The caller uses <see cref="WaitAsync"/>; only the engine's processing loop (the

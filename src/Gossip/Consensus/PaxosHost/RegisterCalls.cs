@@ -1,9 +1,9 @@
 using System.Globalization;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Runtime;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Passes reads, changes and turns to a register's engine, and completes each one when the engine's output has its ticket.</summary>
 internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump, INodeContext node)

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Runtime;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>The instruments of a node's registers. The tag <c>gossip.register</c> tells the table from the lock store.</summary>
 internal sealed class RegisterMetrics

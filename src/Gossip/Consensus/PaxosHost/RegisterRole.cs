@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Wire;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Describes what differs between a node's two replicated registers, the table and the lock store: names, message kinds, gossip keys and exceptions.

@@ -1,8 +1,8 @@
-using Gossip.Agreement;
-using Gossip.Engine;
+using Gossip.Paxos;
 using Gossip.Runtime;
+using Gossip.Swim;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>The options that all registers of a node share. A register is a value replicated by consensus: the table or the lock store.</summary>
 /// <param name="Label">The names of the cluster and the node.</param>

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Resumes the callers whose results have arrived, and lets their next calls leave together. Otherwise each of the callers that one round has served would run

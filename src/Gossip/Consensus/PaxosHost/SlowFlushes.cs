@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Remembers that a write to the disk has taken long. One thread measures, and any thread may ask.</summary>
 /// <param name="time">The clock.</param>

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
-using Gossip.Engine;
+using Gossip.Paxos;
+using Gossip.Swim;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Finds out from a view whether the cluster's name has two tables, or two lock stores. It works on any node, also on one without a table.</summary>
 internal static class SplitBrainFinder

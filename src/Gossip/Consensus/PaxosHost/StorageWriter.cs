@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Writes the records of an acceptor (a voter) to its storage. Each reply is held back until its record and all earlier records are durable. All waiting

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Runtime;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Saves this node's copy of a register to a file before its storage moves on to a successor. The copy can be newer than the one that the successor started

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 
 namespace Gossip;
 

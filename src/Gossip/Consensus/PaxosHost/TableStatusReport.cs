@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Converts the state of a node's consensus engine to the <see cref="TableStatus"/> that users and health checks see.</summary>
 internal static class TableStatusReport

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Registers;
+namespace Gossip.PaxosHost;
 
 /// <summary>Removes a voter that an operator has given up. The request to the voters is repeated until they have changed.</summary>
 internal static class VoterRemoval

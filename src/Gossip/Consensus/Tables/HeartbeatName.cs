@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip.Tables;
 

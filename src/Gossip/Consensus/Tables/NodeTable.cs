@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
 using Gossip.Wire;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Runtime;
 

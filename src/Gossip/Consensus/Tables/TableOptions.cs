@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
-using Gossip.Agreement;
+using Gossip.Paxos;
 
 namespace Gossip;
 

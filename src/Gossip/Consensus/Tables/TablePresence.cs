@@ -1,8 +1,8 @@
-using Gossip.Agreement;
-using Gossip.Engine;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
+using Gossip.Swim;
 
 namespace Gossip.Tables;
 

@@ -34,7 +34,7 @@ internal interface INodeContext
     /// <inheritdoc cref="SeedCensus.FindSilentHalf"/>
     IReadOnlyList<string> SilentSeeds => [];
 
-    /// <inheritdoc cref="Engine.TableAges.GetLowestAge"/>
+    /// <inheritdoc cref="Swim.TableAges.GetLowestAge"/>
     TimeSpan? LowestTableAge => null;
 
     ulong ClusterHash { get; }

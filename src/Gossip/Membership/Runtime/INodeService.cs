@@ -1,5 +1,5 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Transport;
 using Gossip.Wire;
 

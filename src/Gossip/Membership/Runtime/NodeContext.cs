@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Transport;
 using Gossip.Wire;
 using Microsoft.Extensions.Logging;

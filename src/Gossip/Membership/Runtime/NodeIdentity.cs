@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Wire;
 
 namespace Gossip.Runtime;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Gossip.Discovery;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Security;
+using Gossip.Swim;
 using Gossip.Transport;
 using Gossip.Wire;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,6 @@
 using Gossip.Discovery;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Transport;
 using Gossip.Wire;
 

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The state that the parts of one <see cref="GossipEngine"/> share.</summary>
 internal sealed class EngineContext

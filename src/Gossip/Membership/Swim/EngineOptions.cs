@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The options of the engine, which are constant while it runs.</summary>
 internal sealed record EngineOptions

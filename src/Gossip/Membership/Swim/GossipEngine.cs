@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The gossip protocol as a pure state machine, for one generation (one run) of a node. Its inputs are packets, ticks and commands. Its outputs are the

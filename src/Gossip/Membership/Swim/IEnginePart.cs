@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>A part of the <see cref="GossipEngine"/> that has timers.</summary>
 internal interface IEnginePart

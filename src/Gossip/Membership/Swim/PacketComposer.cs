@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The source of a packet, which also determines where a reply is sent.</summary>
 /// <param name="Endpoint">The source address of a datagram. For a connection, the peer's endpoint if it is known.</param>

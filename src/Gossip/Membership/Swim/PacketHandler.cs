@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Reads received packets, checks their sender, and dispatches each message to the part of the engine that handles it. Never throws, whatever a packet

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
-using Gossip.Engine;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
+using Gossip.Swim;
 
 namespace Gossip.Node;
 

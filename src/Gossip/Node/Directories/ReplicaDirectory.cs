@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
 namespace Gossip.Node;

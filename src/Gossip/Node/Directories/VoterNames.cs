@@ -1,6 +1,6 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
 
 namespace Gossip.Node;

@@ -1,5 +1,5 @@
 using Gossip;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Clustering.Gossip;

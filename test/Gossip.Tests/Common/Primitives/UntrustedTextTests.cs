@@ -1,6 +1,6 @@
+using Gossip.ByteStreams;
 using Gossip.Node;
 using Gossip.Primitives;
-using Gossip.Streams;
 using Gossip.Tests.Messaging;
 using Xunit;
 

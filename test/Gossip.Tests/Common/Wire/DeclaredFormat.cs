@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Tables;
 
 namespace Gossip.Tests.Wire;

@@ -16,7 +16,7 @@ public class DeclaredSchemaTests
     {
         var types = ModuleDependencyTests.Library.Value.GetSymbolsWithName(static _ => true, SymbolFilter.Type, TestContext.Current.CancellationToken);
         var declared = ProtoSchema.Describe(types.Cast<INamedTypeSymbol>().OrderBy(static type => type.ToDisplayString(), StringComparer.Ordinal));
-        var path = Path.Combine(RepositoryFile.Folder, "src", "Gossip", "Wire", "gossip.proto");
+        var path = Path.Combine(RepositoryFile.Folder, "src", "Gossip", "Common", "Wire", "gossip.proto");
         var text = File.ReadAllText(path).ReplaceLineEndings("\n");
         var start = (text + "\n").IndexOf("\n\n", text.IndexOf("// The rest of this file is generated", StringComparison.Ordinal), StringComparison.Ordinal)
             + 1;

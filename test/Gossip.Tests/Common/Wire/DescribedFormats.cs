@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
-using Gossip.Engine;
+using Gossip.ByteStreams;
 using Gossip.Messaging;
 using Gossip.Operations;
 using Gossip.Primitives;
 using Gossip.Security;
-using Gossip.Streams;
+using Gossip.Swim;
 using Gossip.Topics;
 using Gossip.Wire;
 

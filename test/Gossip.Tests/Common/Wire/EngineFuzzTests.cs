@@ -1,5 +1,5 @@
-using Gossip.Engine;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
+using Gossip.Tests.Swim;
 using Gossip.Wire;
 using Xunit;
 

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Net;
-using Gossip.Engine;
+using Gossip.ByteStreams;
 using Gossip.Messaging;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
-using Gossip.Streams;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
+using Gossip.Tests.Swim;
 using Gossip.Wire;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Tables;
 

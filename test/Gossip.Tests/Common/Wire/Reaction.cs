@@ -1,5 +1,5 @@
 using System.Text;
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip.Tests.Wire;
 

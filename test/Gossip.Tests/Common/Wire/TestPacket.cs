@@ -1,4 +1,4 @@
-using Gossip.Tests.Engine;
+using Gossip.Tests.Swim;
 using Gossip.Wire;
 
 namespace Gossip.Tests.Wire;

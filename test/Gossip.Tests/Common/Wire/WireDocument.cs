@@ -19,7 +19,7 @@ internal static partial class WireDocument
     {
         Dictionary<string, Dictionary<int, (string, bool)>> messages = [];
         Dictionary<int, (string, bool)>? current = null;
-        foreach (var line in RepositoryFile.Read("src", "Gossip", "Wire", "gossip.proto").Split('\n'))
+        foreach (var line in RepositoryFile.Read("src", "Gossip", "Common", "Wire", "gossip.proto").Split('\n'))
         {
             if (MessageLine().Match(line) is { Success: true } message)
             {
@@ -35,7 +35,7 @@ internal static partial class WireDocument
     }
 
     /// <summary>For each message with kinds, the messages that describe those kinds.</summary>
-    public static Dictionary<(string Message, ulong Kind), string> Kinds() => KindLine().Matches(RepositoryFile.Read("src", "Gossip", "Wire", "gossip.proto"))
+    public static Dictionary<(string Message, ulong Kind), string> Kinds() => KindLine().Matches(RepositoryFile.Read("src", "Gossip", "Common", "Wire", "gossip.proto"))
         .ToDictionary(line => (line.Groups["of"].Value, ulong.Parse(line.Groups["kind"].ValueSpan, null)), line => line.Groups["name"].Value);
 
     private static string Hex(string name)

@@ -1,12 +1,12 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Operations;
-using Gossip.Registers;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Security;
 using Gossip.Silos;
-using Gossip.Tests.Engine.Membership;
+using Gossip.Swim;
+using Gossip.Tests.Swim.Membership;
 using Gossip.Topics;
 using Gossip.Wire;
 using Xunit;
@@ -199,11 +199,11 @@ public class WireDocumentTests
 
     private static byte[] JoinBody(MessageKind kind)
     {
-        var claim = new Gossip.Engine.ClaimStatement(
+        var claim = new Gossip.Swim.ClaimStatement(
             Guid.AllBitsSet, Precedence: 1, Openings: 2, Token: Guid.AllBitsSet, OffersToken: kind == MessageKind.JoinRequest)
         { NewOpening = 3 };
         var reader = new WireReader(WireEncoding.Encode(kind, (ref WireWriter writer, MessageKind kind) =>
-            Gossip.Engine.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.Supported, "", null, new ClusterNames("a", "b"), claim)));
+            Gossip.Swim.JoinMessage.Write(ref writer, kind, 1, default, 0, ProtocolVersions.Supported, "", null, new ClusterNames("a", "b"), claim)));
         reader.Next();
         return reader.Bytes.ToArray();
     }

@@ -49,7 +49,7 @@ public class WireGeneratorTests
 
     private static CSharpCompilation Compile(string declaration) => CSharpCompilation.Create(
         "Declared",
-        [Parse(RepositoryFile.Read("src", "Gossip", "Wire", "Declarations.cs")), Parse($"using Gossip.Wire; namespace Declared; {declaration}")],
+        [Parse(RepositoryFile.Read("src", "Gossip", "Common", "Wire", "Declarations.cs")), Parse($"using Gossip.Wire; namespace Declared; {declaration}")],
         [MetadataReference.CreateFromFile(typeof(object).Assembly.Location)],
         new(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
 }

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Gossip.ByteStreams;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Streams;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;

@@ -1,4 +1,4 @@
-using Gossip.Streams;
+using Gossip.ByteStreams;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;

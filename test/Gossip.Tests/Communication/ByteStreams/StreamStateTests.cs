@@ -1,4 +1,4 @@
-using Gossip.Streams;
+using Gossip.ByteStreams;
 using Xunit;
 
 namespace Gossip.Tests.Messaging.Streams;

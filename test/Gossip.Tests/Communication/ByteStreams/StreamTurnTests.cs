@@ -1,7 +1,7 @@
+using Gossip.ByteStreams;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Streams;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;

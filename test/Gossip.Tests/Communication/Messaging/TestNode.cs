@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Transport;
 using Xunit;
 

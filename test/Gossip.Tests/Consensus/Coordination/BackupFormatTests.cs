@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Wire;
 using Gossip.Wire;

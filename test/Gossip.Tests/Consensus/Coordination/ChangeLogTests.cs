@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;

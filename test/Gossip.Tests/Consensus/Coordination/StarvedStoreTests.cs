@@ -1,6 +1,6 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Hosting;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Tables;
 using Gossip.Tests.Node;

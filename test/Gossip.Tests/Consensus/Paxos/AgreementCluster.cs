@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Acceptors and proposers that exchange encoded messages at once until none is left. A test chooses the nodes that get none.</summary>
 internal sealed class AgreementCluster

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
-using Gossip.Agreement;
-using Gossip.Registers;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Tables;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>
 /// Pins the bytes of all agreement messages, including <c>AgreementNotice</c>, and of stored records. Nodes of two versions must read the same values.

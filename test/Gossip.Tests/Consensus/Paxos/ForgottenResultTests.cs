@@ -1,11 +1,11 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation;
 using Gossip.Simulation.Coordination;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>A change is never applied again after its result has expired, however late its retry or its packet is.</summary>
 public sealed class ForgottenResultTests

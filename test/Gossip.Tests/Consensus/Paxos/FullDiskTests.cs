@@ -1,10 +1,10 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Disks of several nodes fill up at the same time, because their logs are alike, and have space again later.</summary>
 public sealed class FullDiskTests

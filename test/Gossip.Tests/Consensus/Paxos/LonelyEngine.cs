@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Tables;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>One engine whose store has a register. The test provides the messages of all other nodes.</summary>
 internal sealed class LonelyEngine

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 public sealed class ReconfigurationTests
 {

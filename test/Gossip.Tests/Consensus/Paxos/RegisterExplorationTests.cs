@@ -1,7 +1,7 @@
 using Gossip.Simulation.Registers;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 public sealed class RegisterExplorationTests
 {

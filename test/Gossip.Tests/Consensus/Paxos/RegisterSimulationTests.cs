@@ -1,9 +1,9 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation;
 using Gossip.Simulation.Registers;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 public sealed class RegisterSimulationTests
 {

@@ -2,7 +2,7 @@ using Gossip.Simulation.Registers;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Tests how <c>AgreementEngine</c> keeps the table when nodes shut down in order and start again.</summary>
 public sealed class ScalingTests

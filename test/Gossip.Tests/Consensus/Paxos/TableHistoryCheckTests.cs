@@ -5,7 +5,7 @@ using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>The quick check of histories agrees with the exact search, and both find each injected bug.</summary>
 public sealed class TableHistoryCheckTests

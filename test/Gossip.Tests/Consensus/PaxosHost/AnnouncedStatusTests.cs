@@ -1,9 +1,9 @@
 using System.Net;
-using Gossip.Agreement;
 using Gossip.Coordination;
-using Gossip.Engine;
-using Gossip.Registers;
-using Gossip.Tests.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
+using Gossip.Swim;
+using Gossip.Tests.Paxos;
 using Xunit;
 
 namespace Gossip.Tests.Node.Registers;

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
 using Gossip.Hosting;
-using Gossip.Registers;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Tables;
 using Gossip.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Testing;
 using Gossip.Tests.Security;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,4 +1,4 @@
-using Gossip.Registers;
+using Gossip.PaxosHost;
 using Gossip.Tests.Coordination;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,9 +1,9 @@
-using Gossip.Agreement;
 using Gossip.Hosting;
 using Gossip.Node;
+using Gossip.Paxos;
 using Gossip.Tables;
-using Gossip.Tests.Agreement.Storage;
 using Gossip.Tests.Coordination;
+using Gossip.Tests.Paxos.Storage;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

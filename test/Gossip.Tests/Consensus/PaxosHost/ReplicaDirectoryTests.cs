@@ -1,5 +1,5 @@
-using Gossip.Agreement;
 using Gossip.Node;
+using Gossip.Paxos;
 using Gossip.Testing;
 using Gossip.Tests.Security;
 using Gossip.Tests.Transport;

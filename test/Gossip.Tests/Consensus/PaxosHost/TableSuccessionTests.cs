@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Tables;
 using Gossip.Tests.Transport;
 using Xunit;

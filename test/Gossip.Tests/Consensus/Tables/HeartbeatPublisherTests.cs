@@ -1,5 +1,5 @@
 using System.Text;
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tables;
 using Gossip.Tests.Performance;
 using Gossip.Tests.Transport;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
-using Gossip.Engine;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
+using Gossip.Tests.Swim;
 
 namespace Gossip.Tests.Tables;
 

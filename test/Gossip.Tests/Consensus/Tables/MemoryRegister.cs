@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Tables;
-using Gossip.Tests.Engine;
+using Gossip.Tests.Swim;
 using Xunit;
 
 namespace Gossip.Tests.Tables;

@@ -1,6 +1,6 @@
 using Gossip.Silos;
-using Gossip.Tests.Engine;
 using Gossip.Tests.Messaging;
+using Gossip.Tests.Swim;
 using Xunit;
 
 namespace Gossip.Tests.Silos;

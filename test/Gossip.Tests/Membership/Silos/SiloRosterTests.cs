@@ -1,5 +1,5 @@
 using Gossip.Silos;
-using Gossip.Tests.Engine;
+using Gossip.Tests.Swim;
 using Xunit;
 
 namespace Gossip.Tests.Silos;

@@ -1,9 +1,9 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 
-namespace Gossip.Tests.Engine;
+namespace Gossip.Tests.Swim;
 
 /// <summary>A packet that an engine wanted to send.</summary>
 internal sealed record SentPacket(TransmitPath Path, NodeEndpoint To, byte[] Bytes);

@@ -1,7 +1,7 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine;
+namespace Gossip.Tests.Swim;
 
 public sealed class GossipEngineTests
 {

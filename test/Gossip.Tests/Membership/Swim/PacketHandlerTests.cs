@@ -1,9 +1,9 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine;
+namespace Gossip.Tests.Swim;
 
 /// <summary>Tests that the work one packet causes is bounded.</summary>
 public sealed class PacketHandlerTests

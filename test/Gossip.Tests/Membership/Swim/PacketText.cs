@@ -1,9 +1,9 @@
 using System.Globalization;
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 
-namespace Gossip.Tests.Engine;
+namespace Gossip.Tests.Swim;
 
 /// <summary>Packets as lines that a person can read and a test can compare.</summary>
 internal static class PacketText

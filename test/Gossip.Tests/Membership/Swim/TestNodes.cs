@@ -1,9 +1,9 @@
 using System.Net;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Wire;
 
-namespace Gossip.Tests.Engine;
+namespace Gossip.Tests.Swim;
 
 /// <summary>Nodes with one-letter names: the letter is the identity, and the last byte of the address.</summary>
 internal static class TestNodes

@@ -1,6 +1,6 @@
 using System.Net;
-using Gossip.Agreement;
 using Gossip.Discovery;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging.Abstractions;

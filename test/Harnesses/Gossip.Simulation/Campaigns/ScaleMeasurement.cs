@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip.Simulation;
 

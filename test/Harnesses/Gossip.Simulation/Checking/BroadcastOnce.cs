@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip.Simulation;
 

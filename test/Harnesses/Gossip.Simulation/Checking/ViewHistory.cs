@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip.Simulation;
 

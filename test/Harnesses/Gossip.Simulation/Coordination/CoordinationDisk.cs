@@ -1,4 +1,4 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation.Registers;
 
 namespace Gossip.Simulation.Coordination;

@@ -1,5 +1,5 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 
 namespace Gossip.Simulation.Coordination;
 

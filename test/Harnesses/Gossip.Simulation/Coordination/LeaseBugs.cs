@@ -1,6 +1,6 @@
 using System.Reflection;
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
 namespace Gossip.Simulation.Coordination;

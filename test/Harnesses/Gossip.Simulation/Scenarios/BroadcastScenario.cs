@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 
 namespace Gossip.Simulation;
 

@@ -1,4 +1,4 @@
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip.Simulation;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip.Simulation;
 

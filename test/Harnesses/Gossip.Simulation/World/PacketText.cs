@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Wire;
 
 namespace Gossip.Simulation;

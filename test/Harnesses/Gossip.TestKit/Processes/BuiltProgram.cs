@@ -6,7 +6,7 @@ namespace Gossip.Tests;
 /// <summary>Finds the programs that were built with the running tests.</summary>
 internal static class BuiltProgram
 {
-    public static string OfSilos => Find("test", "Gossip.SiloProgram");
+    public static string OfSilos => Find("test/Programs", "Gossip.SiloProgram");
 
     /// <summary>Gets the assembly of a project in a folder of the repository.</summary>
     public static string Find(string folder, string project)

@@ -8,7 +8,7 @@ using Xunit;
 namespace Gossip.Tests.Compatibility;
 
 /// <summary>
-/// Builds a program of the folder test in the source of a released commit, which comes out of this repository's own history. A commit never changes, so
+/// Builds a program of the folder test/Programs in the source of a released commit, which comes out of this repository's own history. A commit never changes, so
 /// its build stays on the machine for later runs.
 /// </summary>
 internal static class ReleasedSource
@@ -29,7 +29,7 @@ internal static class ReleasedSource
         Skipping.Unless(exitCode == 0, $"This copy of the source has no commit {commit}: clone the repository with its history. {hash}");
         var source = Path.Combine(Directory.CreateDirectory(Builds).FullName, hash[..8]);
         var files = ListFiles(project);
-        var program = Path.Combine(source, "test", $"{project}-{HashOf(files)}");
+        var program = Path.Combine(source, "test", "Programs", $"{project}-{HashOf(files)}");
         var mark = Path.Combine(program, "bin", "complete");
         await using var turn = await LockAsync(source + ".lock");
         if (!File.Exists(mark))
@@ -48,7 +48,7 @@ internal static class ReleasedSource
     /// <summary>Lists the sources of a project, by their paths within it.</summary>
     private static SortedDictionary<string, string> ListFiles(string project)
     {
-        var folder = Path.Combine(RepositoryFile.Folder, "test", project);
+        var folder = Path.Combine(RepositoryFile.Folder, "test", "Programs", project);
         var files = Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
             .Select(file => KeyValuePair.Create(Path.GetRelativePath(folder, file), file))
             .Where(static file => file.Key.Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj"));

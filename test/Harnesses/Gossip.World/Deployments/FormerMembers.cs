@@ -1,6 +1,6 @@
-using Gossip.Engine;
 using Gossip.Runtime;
 using Gossip.Security;
+using Gossip.Swim;
 
 namespace Gossip.World;
 

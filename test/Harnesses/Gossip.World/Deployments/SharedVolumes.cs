@@ -1,4 +1,4 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.World;

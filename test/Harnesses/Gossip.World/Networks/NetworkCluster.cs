@@ -1,5 +1,5 @@
-using Gossip.Agreement;
-using Gossip.Registers;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 
 namespace Gossip.World;
 

@@ -2,7 +2,7 @@ using Gossip.Messaging;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The answer to a request to open a stream. The numeric values are part of the wire format.</summary>
 internal enum StreamVerdict

@@ -1,7 +1,7 @@
 using Gossip.Messaging;
 using Gossip.Wire;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>Identifies a stream on its connection. Each side numbers the streams that it opens.</summary>
 /// <param name="Number">The number that the opening side gave the stream; never 0.</param>

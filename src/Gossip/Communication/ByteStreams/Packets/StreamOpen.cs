@@ -1,7 +1,7 @@
 using Gossip.Messaging;
 using Gossip.Wire;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>The message that opens a stream. Reading it allocates nothing. Its headers are decoded only when the stream is accepted.</summary>
 [WireMessage(IsDescribed = true)]

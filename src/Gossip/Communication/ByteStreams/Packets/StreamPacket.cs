@@ -2,7 +2,7 @@ using System.Buffers;
 using Gossip.Messaging;
 using Gossip.Wire;
 
-namespace Gossip.Streams;
+namespace Gossip.ByteStreams;
 
 /// <summary>Writes stream packets. Each consists of the packet header and one message.</summary>
 internal static class StreamPacket

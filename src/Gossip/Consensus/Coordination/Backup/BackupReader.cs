@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Gossip.Agreement;
+using Gossip.Paxos;
 
 namespace Gossip.Coordination;
 

@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
-/// <summary>The body of an <see cref="Agreement.Inquiry"/> to a voter of the lock store.</summary>
+/// <summary>The body of an <see cref="Paxos.Inquiry"/> to a voter of the lock store.</summary>
 /// <param name="Page">The question for a further page. Null if the message announces the sender's watches, and has no reply.</param>
 /// <param name="Watched">All that the sender watches. Empty if it wants to be notified of every change.</param>
 [WireMessage]

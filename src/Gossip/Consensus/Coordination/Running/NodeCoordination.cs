@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
 using Gossip.Tables;
 using Gossip.Wire;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Gossip.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
 
 namespace Gossip.Coordination;

@@ -1,5 +1,5 @@
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Runtime;
 
 namespace Gossip.Coordination;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 
 namespace Gossip.Coordination;
 

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// A Paxos acceptor of one register (Lamport 2001; Rystsov 2018, "CASPaxos"). It votes in one epoch at a time. An epoch is the period in which one list of

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// A log record of one change to an acceptor's state. It must be durable before the reply to its request, or any later reply, is sent. After a restart, the

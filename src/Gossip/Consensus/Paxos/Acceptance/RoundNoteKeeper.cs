@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Keeps the <see cref="RoundNote"/> of the last round that an acceptor accepted, and adds it to the acceptor's promises.</summary>
 internal sealed class RoundNoteKeeper

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Assigns nodes to the slots of a bootstrap list, the list of nodes that vote to create a register. A slot with an address belongs to the node at that

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The <see cref="BootstrapCondition"/>s from which each <see cref="BootstrapMode"/> chooses. They apply only to a node with a slot.</summary>
 internal static class BootstrapConditions

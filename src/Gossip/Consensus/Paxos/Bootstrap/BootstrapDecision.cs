@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The result of <see cref="BootstrapRule.Decide"/>: a reason, and what the node does for that reason.</summary>
 internal readonly record struct BootstrapDecision(BootstrapReason Reason)

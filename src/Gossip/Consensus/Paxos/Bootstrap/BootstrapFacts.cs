@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>All that a node knows when it decides whether to create a register.</summary>
 /// <param name="Setup">The setup of the node, which names its <see cref="BootstrapMode"/>.</param>

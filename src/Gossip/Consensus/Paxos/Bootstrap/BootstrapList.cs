@@ -6,7 +6,7 @@ using System.Text;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The bootstrap nodes, which vote in epoch 0 to create a register. Their replica ids are not known in advance, so each node is identified by its slot (index)

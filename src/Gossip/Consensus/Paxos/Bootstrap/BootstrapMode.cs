@@ -1,6 +1,6 @@
-using static Gossip.Agreement.BootstrapConditions;
+using static Gossip.Paxos.BootstrapConditions;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A way to create a register: one row of the table that <see cref="BootstrapRule"/> applies. docs/internals/agreement.md has it in words.</summary>
 /// <param name="Quorum">The nodes that vote on the new register.</param>

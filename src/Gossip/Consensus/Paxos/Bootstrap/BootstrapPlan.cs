@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A node's bootstrap mode, with the settings that this mode needs.</summary>
 /// <param name="Mode">The mode.</param>

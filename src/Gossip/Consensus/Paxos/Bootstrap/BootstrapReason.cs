@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Why a node waits, binds or creates a register. The reasons are in the order in which they are checked, under the names of their checks.</summary>
 internal enum BootstrapReason

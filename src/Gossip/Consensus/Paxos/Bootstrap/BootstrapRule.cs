@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The one decision to create a register: the first, a successor, or a manual recovery. Pure, and without state.</summary>
 /// <remarks><see cref="BootstrapReason"/> lists the checks and their reasons. <see cref="BootstrapText"/> formats the result.</remarks>

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Describes a <see cref="BootstrapReason"/> for the health check and for errors.</summary>
 internal static class BootstrapText

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The timing of the bootstrap, which creates a cluster's first register. Longer waits make it less likely that an existing register is overlooked (see

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>This node's part in one vote on a new register. It keeps the slots and the times that <see cref="BootstrapRule"/> judges. Pure.</summary>
 internal sealed class BootstrapVote

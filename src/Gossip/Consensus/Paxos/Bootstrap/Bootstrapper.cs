@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Creates a register: the first, or the successor of a lost one. It gathers the facts for <see cref="BootstrapRule"/>, and carries out its decisions.

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Measures for how long a condition has held without a break.</summary>
 internal sealed class HeldSince

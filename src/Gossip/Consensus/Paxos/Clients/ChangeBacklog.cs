@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The changes that a <see cref="RegisterClient"/> has not sent yet, in the order of their requests. No operation visits all of them.</summary>
 internal sealed class ChangeBacklog

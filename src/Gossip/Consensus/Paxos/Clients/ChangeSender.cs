@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Sends a change to a proposer, and sets the time of its next attempt. Pure (no I/O or clocks).</summary>
 internal sealed class ChangeSender(

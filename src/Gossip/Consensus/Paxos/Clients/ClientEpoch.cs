@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The epoch (a list of voters) to which a <see cref="RegisterClient"/> sends its requests.</summary>
 internal sealed class ClientEpoch

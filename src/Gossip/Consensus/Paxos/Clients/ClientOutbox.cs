@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The output of a <see cref="RegisterClient"/>: messages to send and results to report. The client's owner processes and clears the lists after each call to

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Runs the reads of one node. One query of the acceptors serves all reads that were requested before the query started. Later reads wait for the next query,

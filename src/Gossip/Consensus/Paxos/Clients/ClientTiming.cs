@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The timing of a <see cref="RegisterClient"/>. It affects only speed, not correctness.</summary>
 internal sealed record ClientTiming

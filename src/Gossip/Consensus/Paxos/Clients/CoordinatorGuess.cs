@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// What a <see cref="RegisterClient"/> believes about the coordinator: which node it is, how long it takes, and when its silence means that another voter

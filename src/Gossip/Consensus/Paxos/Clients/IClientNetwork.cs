@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>What a <see cref="RegisterClient"/> can find out about the nodes that it waits for.</summary>
 internal interface IClientNetwork

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>One node's access to a register: a linearizable value that the cluster's voters agree on. Thread-safe.</summary>
 internal interface IRegister

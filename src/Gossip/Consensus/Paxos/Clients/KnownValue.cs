@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The latest chosen value that a client keeps, so that it gets later values as deltas. Pure (no I/O or clocks).</summary>
 /// <param name="own">The node's acceptor, if reads ask <see cref="Questions"/>. The client then keeps a value only on a standby.</param>

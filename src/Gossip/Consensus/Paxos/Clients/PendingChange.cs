@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A change that has not been answered yet.</summary>
 internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, Ticket ticket, Instant deadline)

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The changes of a <see cref="RegisterClient"/> that have a sequence number, but no answer yet. They are ordered by that number.</summary>
 internal sealed class PendingChanges(NodeInstance self, int maxBypassedBytes)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Names the part of a register's state that a read needs, so that a voter can answer it without sending the value.</summary>
 internal interface IQuestion

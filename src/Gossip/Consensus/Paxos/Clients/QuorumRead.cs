@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Reads the register by querying the acceptors once, without writing anything. If a majority reports the same value from the same ballot, that value is

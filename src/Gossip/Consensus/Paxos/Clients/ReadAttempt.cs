@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>One query of <see cref="ClientReads"/>. Its replies still count after a retry has begun, because a large answer can outlast any timeout.</summary>
 /// <param name="Query">Judges the replies.</param>

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Keeps the latest <see cref="RegisterValue.Serial"/> that a client learned, for use as <see cref="Proposal.After"/>.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Submits the changes and reads of one node, whether or not the node is a voter. A change keeps its identity across retries, so it is applied at most once.

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Decides for a whole node whether its late changes wait, follow another coordinator, or ask a voter to take over. Pure (no I/O or clocks).

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Finds out which voters a node hears while its changes are late, and whether those voters see new rounds. It serves the purpose of Raft's pre-vote: a

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Lets the oldest node on the platform's list create a register alone, once all others on it consent. The register is the first one, or a successor. Pure.

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Compares the platform's list of all nodes with the members. No other part of the engine reads the list. Pure (no I/O or clocks).</summary>
 internal sealed class Listing(AgreementContext context)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>What a node has read of its platform's list of all nodes. Immutable and pure. Times count from the node's first lookup.</summary>
 internal sealed record NodeList

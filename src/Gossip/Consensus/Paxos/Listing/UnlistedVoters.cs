@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Decides which voters the platform's list shows to be lost. Pure (no I/O or clocks).</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>An acceptor's reply to an <see cref="AcceptorRequest"/>.</summary>
 [WireMessage(Order = [1, 4, 5]), KindField(1, typeof(ulong))]

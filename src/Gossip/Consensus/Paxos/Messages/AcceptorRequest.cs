@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A request to one Paxos acceptor in one epoch. An epoch is the period in which one list of voters applies.</summary>
 [WireMessage, KindField(1, typeof(ulong))]

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Encodes and decodes the requests to acceptors and their replies. Malformed messages are refused as a whole.</summary>
 internal sealed class AgreementFormat(ValueFormat values)

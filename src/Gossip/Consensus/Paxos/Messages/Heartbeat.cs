@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Asks a node whose answer is late how far it has got. The tag is the sender's time.</summary>
 /// <param name="HasOvertaken">Whether this copy took the bypass, so that earlier messages may still be under way.</param>

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A request to the feature that uses the register on one node, such as for the next page of a list. It bypasses the acceptor.</summary>
 [WireKind(40)]

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A client's request to a proposer to decide a change.</summary>
 /// <param name="Change">The change.</param>

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Encodes and decodes the requests to proposers and their answers. Malformed messages are refused as a whole.</summary>
 internal sealed class ProposalFormat(ValueFormat values)

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Asks a member for its copy of a lost register. Every member answers, whether or not it is a voter.</summary>
 /// <param name="WantsValue">Whether to send the value itself.</param>

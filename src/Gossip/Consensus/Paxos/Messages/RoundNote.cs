@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// What the coordinator of a round passes on to the next coordinator, such as the state of its timers (see <see cref="IRegisterMaintenance.CreateNote"/>).

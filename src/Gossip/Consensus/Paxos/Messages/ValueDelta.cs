@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A register value in transit: either the batches of changes that produce it from an earlier value, or the whole value.</summary>
 /// <param name="Base">The position of the earlier value that the batches apply to.</param>

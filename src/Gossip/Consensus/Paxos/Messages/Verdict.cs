@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The outcome of a change. The numbers are part of the wire format.</summary>
 internal enum Verdict

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The rules of the <see cref="RepeatFilter"/> for each kind of request.</summary>
 internal static class CostlyRequests

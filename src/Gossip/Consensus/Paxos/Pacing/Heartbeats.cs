@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Tells a slow link from a failed node. While an answer is late, its node gets a <see cref="Heartbeat"/>, which can overtake large frames. The replies keep

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Keeps the resend timers from queuing data behind its own first copy. A repeated request is held back, and a small <em>fence</em> is sent in its place. A

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Replaces a coordinator whose own link is slow, which no timeout would do. The coordinator reports that its rounds keep waiting for the network. A client

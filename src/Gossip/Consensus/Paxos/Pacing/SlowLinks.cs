@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The limits by which the agreement allows for slow links. They affect only speed, not correctness.</summary>
 internal static class SlowLinks

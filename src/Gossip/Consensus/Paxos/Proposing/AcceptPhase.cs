@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Phase 2 of Paxos, called a round: proposes the next value to the acceptors, and commits it once a majority has accepted it. Pure (no I/O or clocks).

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Tracks which value each acceptor probably holds, so that an accept request carries only the batches since that value. A wrong guess costs one round trip:

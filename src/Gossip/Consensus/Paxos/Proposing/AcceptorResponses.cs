@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Tracks which acceptors are not answering a proposer's requests, and since when. This silence is the only sign of a process whose disk hangs. Pure (no I/O

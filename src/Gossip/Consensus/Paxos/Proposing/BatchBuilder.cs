@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Decides what the next round proposes: a batch of changes, and the value that results from it. Pure (no I/O or clocks).</summary>
 internal sealed class BatchBuilder(ProposerState state, ProposerTiming timing, ChangeQueue queue, VoterChange voterChange, IRegisterMaintenance? maintenance)

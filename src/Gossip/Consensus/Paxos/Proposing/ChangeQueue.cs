@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The pending changes of a proposer: those that wait for a round, and those of the running round. They are retried after a failed round, and time out at

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Notes which rounds each voter has accepted, also after a majority has decided them. So the coordinator knows who stays behind. Pure (no I/O or clocks).

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Opens epochs on their voters: the last step of a <see cref="VoterChange"/>, and its repair for voters that missed it. Pure (no I/O or clocks).

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Phase 1 of Paxos: collects the acceptors' promises for a ballot, and finds the value to build on. Pure (no I/O or clocks).</summary>
 internal sealed class PreparePhase(ProposerState state, Acceptor? own)

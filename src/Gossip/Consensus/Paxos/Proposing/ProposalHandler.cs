@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Passes clients' changes to this node's proposer, and creates the answers. Pure (no I/O or clocks).</summary>
 internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, IAnswerer? answerer = null)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// A Paxos proposer. Once a majority of the acceptors has promised its ballot, it is the coordinator, and decides all queued changes in one round trip. Any

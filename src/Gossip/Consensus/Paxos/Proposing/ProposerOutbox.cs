@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The output of a <see cref="Proposer"/>: requests to send and results to report. The proposer's owner processes and clears the lists after each call to the

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The state that the phases of a <see cref="Proposer"/> share.</summary>
 internal sealed class ProposerState(ProposerTiming timing, ProposerOutbox outbox)

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Moves a proposer from one <see cref="ProposerPhase"/> to the next: on new work, on a majority, on a rejection and on a timeout.

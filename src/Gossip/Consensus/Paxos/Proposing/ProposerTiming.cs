@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The timing of a proposer. It does not affect correctness.</summary>
 internal sealed record ProposerTiming

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Tracks a proposer's rivals: the other proposers, their ballots, and how long to yield to them. Pure (no I/O or clocks).</summary>
 internal sealed class Rivals(NodeInstance self, ProposerTiming timing, SeededRandom random)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Finds client sessions that have been idle for so long that no running client still waits for their results. Idle time is measured on the proposer's own

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A change that is queued at a proposer.</summary>
 /// <param name="Ticket">The number of the request.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// A proposer's plan to move to the next epoch, which takes three steps. Stage: the new acceptors receive the current value. Seal: a round commits a value

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Counts the votes of one phase of a ballot.</summary>
 internal sealed class Votes

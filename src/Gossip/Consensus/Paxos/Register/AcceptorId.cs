@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Identifies an acceptor (a voter): a node together with the storage that holds its promises. A node that has lost its storage has forgotten those promises,

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// A Paxos ballot number, which identifies one attempt to decide a value (Lamport 2001, "Paxos Made Simple"). Two proposers never use the same ballot,

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The changes that one Paxos round applies, in order, to the register (the value that the voters agree on). Changes that have no effect are left out. An

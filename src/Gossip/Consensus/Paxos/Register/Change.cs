@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The identity of a change. The change is applied at most once, even if it is sent several times and to several proposers.</summary>
 /// <param name="Session">The client's session, which is identified by its node and generation.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The voters (Paxos acceptors) of one epoch. An epoch is the period in which one list of voters applies. Any number of voters can change from one epoch to

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Applies the changes of one round to a register value. A proposer uses it to run the queued changes and get their results. An acceptor uses it to replay

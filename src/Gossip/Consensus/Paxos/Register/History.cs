@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The most recent batches of changes to a register. An acceptor or client that is only slightly behind catches up from them, instead of receiving the whole

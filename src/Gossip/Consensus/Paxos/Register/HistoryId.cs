@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Identifies a register and its predecessor. Each register has a random identity, its incarnation, which no other cluster shares. A register that loses a

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Time-based work on a register's state, such as expiring leases. The coordinator (the node that proposes changes) does it. The register that holds the

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The application data in a register: an immutable state, and the functions that change it. Every acceptor runs these functions, so their result must depend

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Identifies one value in the history of a register. The digest covers all changes up to that value, so the values of two competing proposals have different

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Identifies one epoch of one register. An epoch is the period in which one list of voters applies. Each request to an acceptor carries this identifier, and

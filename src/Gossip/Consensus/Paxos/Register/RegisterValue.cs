@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The complete value that the voters of a register agree on. Immutable: a change creates a new value that shares the unchanged parts.</summary>
 [WireMessage(KeepsUnknown = true)]

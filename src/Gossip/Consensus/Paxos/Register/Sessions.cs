@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The results of applied changes, by client session, kept for as long as a client may retry. A retry therefore gets the original result instead of

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Encodes complete register values. A complete value is stored in each checkpoint. It is also sent to acceptors that are new, or too far behind to

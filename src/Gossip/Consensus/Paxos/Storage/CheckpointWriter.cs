@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Writes checkpoints that can be large, on the caller's thread or in the background. Only one is written at a time.</summary>
 internal sealed class CheckpointWriter(StorageDirectory directory, RecordFormat format)

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Locks a data directory against other processes. A directory on a file system without working locks is refused.</summary>
 internal static class DirectoryLock

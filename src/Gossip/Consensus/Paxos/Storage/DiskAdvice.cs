@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Security.Principal;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Says what to do about a data directory that cannot be written, by the system's error.</summary>
 internal static partial class DiskAdvice

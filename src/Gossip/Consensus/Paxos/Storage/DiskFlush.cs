@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Flushes files and directories by calling the platform. .NET cannot open a directory, so RandomAccess.FlushToDisk would serve only

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Reads and replaces whole files. A replacement writes and flushes a temporary file, renames it, and then flushes the directory. A crash therefore leaves

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The files that come before the current log in a directory of version 2. The file <c>checkpoint</c> holds this list in place of a record, and the field

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// A file that says how far the log has been flushed. A log alone cannot show whether its end is a torn write, which was never acknowledged, or damage to

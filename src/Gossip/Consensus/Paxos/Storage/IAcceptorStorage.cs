@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Keeps a replica: the promises and the accepted value of an acceptor (a voter). Not thread-safe.</summary>
 internal interface IAcceptorStorage : IAsyncDisposable

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Reads the identity file of a data directory, and refuses a directory that this node must not use.</summary>
 internal static class IdentityFile

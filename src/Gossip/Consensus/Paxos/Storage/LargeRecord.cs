@@ -1,7 +1,7 @@
 using System.Buffers;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The format of an acceptor's whole state when a value in it is large. It is an outline, which is the checkpoint record without the large states, and then

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A log or a large checkpoint that is open for writing. Each frame is durable before the next one is written.</summary>
 /// <param name="directory">The directory of the file.</param>

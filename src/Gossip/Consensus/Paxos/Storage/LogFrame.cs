@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The format of one write to the log: length, sequence number and checksum, followed by the records. Each write starts only after the previous one is

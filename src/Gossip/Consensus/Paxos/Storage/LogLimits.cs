@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Decides at which size of the logs a checkpoint replaces them. All sizes are in bytes.</summary>
 /// <param name="minBytes">The size below which no checkpoint is written.</param>

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Reads the records of a log, one frame at a time, up to an incomplete write that a crash left at the end.</summary>
 /// <param name="format">Decodes the records.</param>

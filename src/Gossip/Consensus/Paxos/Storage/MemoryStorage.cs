@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Storage that does not survive the process. A restarted node has a new replica, so it counts as a new acceptor. It cannot vote until it is added to

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Lets an operator open a directory despite <see cref="ReplicaIdentity.IsOutdated"/>, by creating a file. The start deletes the file, so it works once.

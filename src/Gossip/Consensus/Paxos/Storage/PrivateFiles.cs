@@ -4,7 +4,7 @@ using System.Security.AccessControl;
 using System.Security.Principal;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Keeps other local users out of a data directory, whose files have all values of the store in the clear.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Encodes and decodes the records of an acceptor.</summary>
 internal sealed class RecordFormat(ValueFormat values, int frameBytes = RecordFormat.UsualFrameBytes)

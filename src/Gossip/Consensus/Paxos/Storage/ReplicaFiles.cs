@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A replica's log and checkpoint, and the steps that replace them. <see cref="DiskStorage"/> decides when to take each step.</summary>
 internal sealed class ReplicaFiles : IDisposable

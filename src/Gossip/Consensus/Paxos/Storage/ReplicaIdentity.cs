@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The contents of a data directory's identity file: which replica the directory holds, and which node owns it.</summary>
 /// <param name="Version">The version of the file layout.</param>

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The configured names of a node and its cluster. A data directory stores them, because they cannot be recovered from the node id.</summary>
 /// <param name="ClusterName">The name of the cluster.</param>

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Describes a data directory to a starting node, which cannot open the directories that other nodes use. No vote depends on it. A directory of an earlier

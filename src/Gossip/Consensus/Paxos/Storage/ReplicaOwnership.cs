@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>This process's claim on a replica's directory, as the identity file records it. It tells a takeover, and an outdated copy. Thread-safe.</summary>
 internal sealed class ReplicaOwnership

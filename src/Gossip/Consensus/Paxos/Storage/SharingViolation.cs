@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Handles files that another process has open. On Windows, a process such as a virus scanner can briefly prevent opening or replacing a file. Other

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Damage that a start has found in a replica. The replica may have lost votes, so it never votes again. A new replica, which is another acceptor, takes its

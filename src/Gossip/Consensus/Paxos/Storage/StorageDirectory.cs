@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The locked directory of an acceptor's replica, with its identity file, its checkpoints and its logs.</summary>
 internal sealed class StorageDirectory : IDisposable

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Creates the errors for a data directory that cannot be written, is damaged, or has a new owner.</summary>
 internal static class StorageErrors

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Reads a replica when the node starts, and repairs what a crash can leave behind. It removes an incomplete write at the end of the log, and unused

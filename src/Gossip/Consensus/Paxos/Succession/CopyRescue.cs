@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Keeps a register alive among nodes whose copies end with their processes. Without a majority, they fetch the latest copy from each other. A

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Shows an operator which copies of the register the members have. It changes nothing. Pure (no I/O or clocks).</summary>
 internal sealed class CopySurvey(AgreementContext context, LocalCopy localCopy)

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Proves that the only voter has ended together with its storage, among nodes on one machine. A node announces its replica id after it has bound its port, and

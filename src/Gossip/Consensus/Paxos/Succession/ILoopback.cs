@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The loopback interface on which a node listens. Simulations have their own.</summary>
 internal interface ILoopback

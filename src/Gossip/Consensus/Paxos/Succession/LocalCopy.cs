@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Describes this node's latest copy of a register, from which a successor can start. Pure (no I/O or clocks).</summary>
 internal sealed class LocalCopy(AgreementContext context)

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Collects the evidence that the voters of one register are lost, by the node's <see cref="LossProof"/>. Pure (no I/O or clocks).</summary>
 internal sealed class LossEvidence(AgreementContext context)

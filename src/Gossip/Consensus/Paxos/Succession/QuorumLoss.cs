@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Determines whether a register can never decide again, because a majority of its current acceptors is lost for good. Only an acceptor's own node can prove

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Asks the members for their copies of a register, and fetches the latest one. The result includes every chosen (committed) change that a reachable member

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Gives the node a register when it has none, or has lost one. It owns the <see cref="Bootstrapper"/>, and the copies from which a successor can start.

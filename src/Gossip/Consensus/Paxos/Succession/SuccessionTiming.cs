@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The timing of a succession, in which a new register (the successor) replaces one that has lost its majority for good. The delays do not prove the loss.

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The initial content of a successor. A successor is the register that replaces a lost one.</summary>
 /// <param name="Sessions">The stored results of changes to the lost register. They are kept so that a client's retry gets the original result.</param>

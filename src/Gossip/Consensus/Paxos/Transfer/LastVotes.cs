@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The states that each voter probably holds, as the coordinator sees it. A voter that returns from a restart then needs only what has changed since, and not

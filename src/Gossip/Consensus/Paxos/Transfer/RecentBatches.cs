@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The batches that a node has lately proposed or applied, by the positions that they lead to. Unlike a <see cref="History"/>, they form a tree, and so outlast

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>A few large states by their positions, each for a limited time. They share most of their memory with each other. Pure (no I/O or clocks).</summary>
 internal sealed class RecentStates(int capacity)

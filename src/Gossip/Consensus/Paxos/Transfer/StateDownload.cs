@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Builds one large state from the chunks of one sender. Pure (no I/O or clocks).</summary>
 /// <param name="sender">The sender.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Asks for a chunk of a large state that a message has named. The tag identifies the transfer, and rises from one transfer to the next.</summary>
 /// <param name="Target">The position of the state.</param>

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Holds back messages whose large states this node lacks, and fetches those states, one at a time. Pure (no I/O or clocks).</summary>
 internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(Position Position, IRegisterState State)>> getOwnStates)

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Keeps the large states that messages to one node have named, and sends that node the chunks that it asks for. Pure (no I/O or clocks).</summary>
 internal sealed class StateSender(TransferTiming timing, IRegisterState empty)

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Moves large states between nodes, beneath the messages of the agreement. A message leaves with a <see cref="StatePlaceholder"/>. The receiver holds it back

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Saves voters that differ after a takeover from exchanging whole values. Each names its last few values, and gets the batches since the latest one that is an

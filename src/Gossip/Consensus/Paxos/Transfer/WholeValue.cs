@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Finds and replaces the whole value in any message that can have one.</summary>
 internal static class WholeValue

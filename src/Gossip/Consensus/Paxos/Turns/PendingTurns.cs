@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Tracks the turns that callers on this node are waiting for or hold. A turn lets one caller at a time read and then write (see <see cref="TurnQueue"/>). A

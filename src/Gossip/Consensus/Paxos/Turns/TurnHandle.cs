@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// A caller's turn to read and then write (see <see cref="TurnQueue"/>). Disposing the handle ends the turn. A turn that is still pending ends as soon as it

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Both sides of <see cref="ITableClient.TakeTurnAsync"/>. A turn is an advisory write permit: <see cref="PendingTurns"/> requests it, and the

@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// The queue of callers that want to read and then write. One voter keeps it for the whole cluster. It lets one caller at a time do so, in request order, so

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Makes a voter take over as the coordinator (the leading proposer) when one is needed although no caller writes: to change the voters, or to expire

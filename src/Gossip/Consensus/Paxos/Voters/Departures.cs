@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Tells nodes that have departed from nodes that have only failed. A node departs when it stops cleanly or gives up its vote, when it has provably ended

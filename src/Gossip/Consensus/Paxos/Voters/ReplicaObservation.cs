@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// One node's observation of another node's storage, used to detect copied data directories. A directory counts how often it has been opened. If two processes

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Detects copied data directories by tracking how often each member's storage has been opened, and by which process. A data directory that was copied or

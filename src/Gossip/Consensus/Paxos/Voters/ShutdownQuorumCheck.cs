@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Decides whether a node can stop without being replaced as a voter. It can if a majority of the acceptors keeps running. Pure (no I/O or clocks).

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Keeps a copy of a register on a node that does not vote: beside a single voter, or beside voters that the platform may delete

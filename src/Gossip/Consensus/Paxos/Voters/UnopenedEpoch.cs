@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Handles a change of the voters that is decided, but cannot be completed because none of the new voters is present. Pure.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Tracks the health of the current voters: which are serving, which are missing and since when, and which have lost their storage. Pure (no I/O or clocks):

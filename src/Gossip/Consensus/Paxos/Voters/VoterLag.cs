@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Wire;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>How far a voter is behind, as its coordinator announces it.</summary>
 /// <param name="Voter">The voter.</param>

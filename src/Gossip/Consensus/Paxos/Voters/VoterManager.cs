@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Owns the parts that decide which nodes vote, and tells them of the members and of this node's own ability to vote. Pure.</summary>
 internal sealed class VoterManager(AgreementContext context, VoterMonitor monitor, CopyRescue rescue)

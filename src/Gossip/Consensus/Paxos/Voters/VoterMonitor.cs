@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Replaces failed voters. It probes those that may have failed, and has the coordinator apply the choice of <see cref="VoterSelection"/>. Pure.

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Chooses the voters: three, or five in large clusters. Of two candidates, both vote if they have disks, and otherwise one. Only a departure lowers that

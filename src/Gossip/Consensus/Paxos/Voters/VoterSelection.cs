@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>
 /// Assesses the voters from their replies and from the notices that they announce by gossip, and chooses the next voters. Every voter runs this selection, but

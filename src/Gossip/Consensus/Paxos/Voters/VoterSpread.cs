@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>Moves votes out of crowded zones and machines, so that the loss of one costs as few votes as possible. Pure, and without state.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Gossip.Agreement;
+namespace Gossip.Paxos;
 
 /// <summary>The timing of voter replacement. It affects only availability, not correctness.</summary>
 internal sealed record VoterTiming

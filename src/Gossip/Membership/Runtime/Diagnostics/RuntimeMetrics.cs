@@ -1,5 +1,5 @@
-using Gossip.Engine;
 using Gossip.Security;
+using Gossip.Swim;
 using Gossip.Transport;
 
 namespace Gossip.Runtime;

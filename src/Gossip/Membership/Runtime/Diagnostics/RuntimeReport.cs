@@ -1,7 +1,7 @@
 using System.Net.Sockets;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Security;
+using Gossip.Swim;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging;
 

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using Gossip.Discovery;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Security;
+using Gossip.Swim;
 using Gossip.Transport;
 
 namespace Gossip.Runtime;

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Transport;
 using Gossip.Wire;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 
 namespace Gossip.Runtime;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 
 namespace Gossip.Runtime;
 

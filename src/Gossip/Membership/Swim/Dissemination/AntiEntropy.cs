@@ -1,8 +1,8 @@
 using Gossip.Primitives;
 using Gossip.Wire;
-using static Gossip.Engine.SyncVersionSender;
+using static Gossip.Swim.SyncVersionSender;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Exchanges views (the known members and their metadata) between nodes, so that a member also receives the rumours that it missed (Demers et al. 1987).

@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Spreads rumours, the updates that nodes pass on by gossip. Rumours fill the free space of other packets, and are also sent in dedicated rounds while any

@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Changes this node's own tags and metadata, and spreads the changes.</summary>
 internal sealed class LocalMetadata(EngineContext context)

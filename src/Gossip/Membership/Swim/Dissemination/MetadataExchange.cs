@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Receives changes (deltas) to other members' tags and metadata. Passes the changes on, and fetches missing ones. If a delta reveals

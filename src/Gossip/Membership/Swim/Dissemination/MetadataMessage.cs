@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Writes a member's metadata entries into a packet, as one <see cref="MessageKind.Facts"/> message.</summary>
 internal static class MetadataMessage

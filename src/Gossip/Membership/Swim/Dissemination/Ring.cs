@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The present members (alive, suspected or leaving), arranged in a ring by node id. Nodes with the same view compute the same ring.</summary>
 /// <remarks>

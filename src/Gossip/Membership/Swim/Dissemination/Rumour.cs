@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The kind of a rumour. A rumour is an update that is spread by gossip. Only broadcasts and offers store their bytes. Other rumours are encoded from the

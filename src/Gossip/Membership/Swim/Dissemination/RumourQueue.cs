@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// A queue of rumours (updates spread by gossip), ordered by how often each has been sent. The least-sent rumours go first, as in SWIM §4.1. When the queue

@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>A hash table that stores rumours (updates spread by gossip) in one array.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The entries that the other side of a view exchange sent, indexed by member. Entries for members that this node does not know are not stored.

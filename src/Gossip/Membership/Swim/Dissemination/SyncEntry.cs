@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The version numbers that one side of a view exchange has for a member's state and metadata entries. It does not contain the data itself. In a

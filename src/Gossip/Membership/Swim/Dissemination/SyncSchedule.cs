@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Decides when <see cref="AntiEntropy"/> starts a view exchange: periodically, sooner after changes, and after a missed change.</summary>
 internal sealed class SyncSchedule(EngineContext context)

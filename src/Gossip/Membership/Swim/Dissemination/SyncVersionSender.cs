@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Answers a digest that differs from this node's view, with the versions of the members in the differing buckets.</summary>
 internal sealed class SyncVersionSender(EngineContext context, SyncWriter sync)

@@ -1,7 +1,7 @@
 using System.Numerics;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Writes the messages of view exchanges: digests, and the statements (member states) and metadata entries that the other side lacks.

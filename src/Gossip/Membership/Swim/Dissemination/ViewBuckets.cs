@@ -1,7 +1,7 @@
 using System.Buffers;
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Groups members by their <see cref="ViewDigest"/> bucket, in a single scan of the member table. A member is identified by its slot (index) in the table.

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// A summary of a node's view of the members. Members are assigned to buckets by node id, and a bucket's value is the sum of its members' hashes. Two nodes

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Maintains the bucket sums of a <see cref="ViewDigest"/> incrementally, for one member table.</summary>
 /// <remarks>

@@ -3,8 +3,8 @@ using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text.Json.Serialization;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 
 namespace Gossip;
 

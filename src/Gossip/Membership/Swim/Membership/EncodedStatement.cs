@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The encoded form of this node's statement about a member (its state, incarnation, endpoint and so on), cached in the <see cref="Member"/>. Sending the

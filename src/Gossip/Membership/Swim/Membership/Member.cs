@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The engine's mutable record of one member. Only the engine uses it. The record also creates statements, the messages that report the member's state to other

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>A hash table with linear probing that maps a node id to the member's slot in the <see cref="MemberTable"/>.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Enumerates the members of a <see cref="MemberTable"/> in slot (index) order, skipping free slots. A <c>foreach</c> over it does not allocate.

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// All known members, indexed by slot and by node id. A slot is a small integer by which other structures refer to a member. Slots are dense and are

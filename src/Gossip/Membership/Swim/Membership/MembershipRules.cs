@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Applies statements (reports of a member's state) to this node's view (SWIM §4.2). Of two statements about the same member, the one with the higher

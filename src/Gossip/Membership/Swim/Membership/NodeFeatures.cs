@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>What a node announces of its release, with a bit for each. Unknown bits are kept and passed on.</summary>
 [Flags]

@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// All intervals, factors and formulas of the membership protocol. The engine uses them, and the simulator derives its expected bounds from them.

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Removes dead and left members when their retention period ends. Also removes expired tombstones, the records of tags and metadata that this node deleted.

@@ -1,7 +1,7 @@
 using System.Text.Unicode;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>One entry in a received <see cref="MetadataDelta"/>. It is validated, but not copied out of the receive buffer.</summary>
 internal ref struct EncodedMetadataEntry

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The values in which two states of a <see cref="MetadataSet"/> differ. It updates the sorted tags and maps without sorting them again.</summary>
 internal readonly record struct EntryChange(List<MetadataEntry> Removed, List<MetadataEntry> Added)

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The body of a <see cref="MessageKind.Facts"/> message: changes to the metadata entries of one generation of a node. It holds the entries whose

@@ -1,7 +1,7 @@
 using System.Text;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The kind of an entry. The numeric values are part of the wire format. Unknown kinds from newer versions are kept and passed on.</summary>
 internal enum MetadataKind

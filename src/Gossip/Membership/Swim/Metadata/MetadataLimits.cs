@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Limits on the metadata entries that one node owns. Every member stores a replica of every other member's entries, so these limits protect the

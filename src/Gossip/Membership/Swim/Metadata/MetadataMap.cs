@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using Gossip.Engine;
+using Gossip.Swim;
 
 namespace Gossip;
 

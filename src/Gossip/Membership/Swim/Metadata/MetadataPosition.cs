@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Describes how up to date a replica is. A replica is one node's copy of another node's metadata entries. Positions are ordered by floor, then by

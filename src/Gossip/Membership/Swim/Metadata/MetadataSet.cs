@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The entries (tags, metadata and the library's own values) of one generation of a node. The node itself is the owner, and every other node holds a replica.

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Unicode;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Reads and writes a metadata value as a protobuf message. The message has exactly one field, whose number identifies the kind of value. The exception is

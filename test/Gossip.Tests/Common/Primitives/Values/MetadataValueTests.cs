@@ -1,6 +1,6 @@
 using System.Globalization;
 using FsCheck.Fluent;
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Wire;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;

@@ -166,11 +166,11 @@ public class TagExpressionTests
 
     private static MetadataMap OneNodeMetadata()
     {
-        var facts = new Gossip.Engine.MetadataSet(new Gossip.Engine.MetadataLimits());
+        var facts = new Gossip.Swim.MetadataSet(new Gossip.Swim.MetadataLimits());
         var stamp = 1UL;
         foreach (var (key, value) in new (string, MetadataValue)[] { ("dc", "eu-west"), ("cores", 8), ("mark", "~*") })
         {
-            facts.Set(Gossip.Engine.MetadataKind.User, key, value, ++stamp);
+            facts.Set(Gossip.Swim.MetadataKind.User, key, value, ++stamp);
         }
 
         return facts.User;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Xunit;

@@ -1,8 +1,8 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Primitives;
-using Gossip.Tests.Agreement;
 using Gossip.Tests.Hostile;
+using Gossip.Tests.Paxos;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Coordination;
 using Gossip.Testing;
-using Gossip.Tests.Agreement;
+using Gossip.Tests.Paxos;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;

@@ -1,9 +1,9 @@
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation.Registers;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Acceptance;
+namespace Gossip.Tests.Paxos.Acceptance;
 
 public sealed class AcceptorTests
 {

@@ -1,9 +1,9 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Bootstrap by a number of nodes, without a list of their addresses.</summary>
 public sealed class BootstrapByNumberTests

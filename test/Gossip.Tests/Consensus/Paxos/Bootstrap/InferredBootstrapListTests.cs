@@ -1,10 +1,10 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Bootstrap by nodes whose seeds name each other, each without itself.</summary>
 public sealed class InferredBootstrapListTests

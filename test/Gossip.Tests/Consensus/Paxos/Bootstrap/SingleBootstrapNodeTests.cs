@@ -1,10 +1,10 @@
 using System.Net;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Tables;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Bootstrap in <c>AgreementEngine</c> by a single node, whose seeds may know an existing table.</summary>
 public sealed class SingleBootstrapNodeTests

@@ -1,9 +1,9 @@
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Reads with questions, from real acceptors. The answer to a question is its text and the whole state.</summary>
 public sealed class QuestionsTests

@@ -1,9 +1,9 @@
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>How a client's changes find a proposer, and end. No acceptor is needed: the tests answer in the proposers' place.</summary>
 public sealed class RegisterClientTests

@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>When a client whose coordinator A is silent asks another voter to take over. The tests answer its polls in the voters' place.</summary>
 public sealed class TakeoversTests : IClientNetwork

@@ -1,12 +1,12 @@
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Tables;
 using Gossip.Tests.Tables.State;
 using Gossip.Tests.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Encoded values are read back unchanged, and damaged bytes never throw. Also covers <c>TableFormat</c>.</summary>
 public sealed class AgreementFormatTests
@@ -249,7 +249,7 @@ public sealed class AgreementFormatTests
                 new Absent(AgreementCluster.Id(4), Value.GetRegisterId(default), Value.Configuration),
                 new Absent(AgreementCluster.Id(4), default, null),
                 new Staged(Value.Position),
-                new Gossip.Agreement.Installed(Value.GetRegisterId(default)),
+                new Gossip.Paxos.Installed(Value.GetRegisterId(default)),
                 new RegisterCopy(Value.GetRegisterId(default), ballot, Value.Position, Height: 1 << 21, TimeSpan.FromSeconds(7), Value.Configuration, Value),
                 new RegisterCopy(default, Ballot.None, Position.None, Height: 0, TimeSpan.Zero, null, null),
             }.Select(reply => reply with { From = AgreementCluster.Id(2), Tag = 1 }),

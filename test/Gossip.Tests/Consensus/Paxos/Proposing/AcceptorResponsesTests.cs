@@ -1,10 +1,10 @@
 using System.Net;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Tables;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Unanswered requests are counted only for nodes that vote or could vote.</summary>
 public sealed class AcceptorResponsesTests

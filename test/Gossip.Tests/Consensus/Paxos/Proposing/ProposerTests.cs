@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Proposing;
+namespace Gossip.Tests.Paxos.Proposing;
 
 public sealed class ProposerTests
 {

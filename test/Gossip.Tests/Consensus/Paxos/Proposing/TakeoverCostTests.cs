@@ -1,9 +1,9 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation.Registers;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Proposing;
+namespace Gossip.Tests.Paxos.Proposing;
 
 /// <summary>No lease is renewed during a takeover, so its work must not grow with the value, or with the changes since the node last coordinated.</summary>
 public sealed class TakeoverCostTests

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Register;
+namespace Gossip.Tests.Paxos.Register;
 
 public sealed class HistoryTests
 {
@@ -66,7 +66,7 @@ public sealed class HistoryTests
     [Fact]
     public void Answer_larger_than_a_frame_is_not_given_to_the_transport()
     {
-        var links = new Gossip.Registers.AgreementLinks(
+        var links = new Gossip.PaxosHost.AgreementLinks(
             new StubContext(), AgreementCluster.Life(1), Gossip.Tables.TableFormat.Instance, Gossip.Tables.NodeTable.Role);
         var large = new ProposalAnswer(new ChangeId(AgreementCluster.Life(2), 1), Verdict.Decided, new byte[Gossip.Messaging.MessageLimits.MaxFrameSize]);
         Assert.False(links.Send(large));

@@ -1,9 +1,9 @@
-using Gossip.Agreement;
 using Gossip.Messaging;
+using Gossip.Paxos;
 using Gossip.Tables;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Register;
+namespace Gossip.Tests.Paxos.Register;
 
 /// <summary>Limits on the bytes of results that are kept for retries. A result that its client may still ask for is never dropped.</summary>
 public sealed class SessionsTests

@@ -1,11 +1,11 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Tables;
 using Gossip.Tests.Transport;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Running;
+namespace Gossip.Tests.Paxos.Running;
 
 public sealed class AgreementPumpTests
 {

@@ -1,10 +1,10 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Primitives;
-using Gossip.Registers;
 using Gossip.Tests.Transport;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Running;
+namespace Gossip.Tests.Paxos.Running;
 
 public sealed class PendingCallTests
 {

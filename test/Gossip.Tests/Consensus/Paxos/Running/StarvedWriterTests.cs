@@ -1,8 +1,8 @@
-using Gossip.Agreement;
-using Gossip.Registers;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Running;
+namespace Gossip.Tests.Paxos.Running;
 
 /// <summary>A <see cref="StorageWriter"/> with a bad disk, in a process whose thread pool runs nothing at all.</summary>
 [Real]

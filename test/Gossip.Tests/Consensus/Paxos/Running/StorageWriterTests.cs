@@ -1,10 +1,10 @@
-using Gossip.Agreement;
-using Gossip.Registers;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Running;
+namespace Gossip.Tests.Paxos.Running;
 
 [Real]
 public sealed class StorageWriterTests

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Gossip.Tests.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 public sealed partial class DataLossTests
 {

@@ -1,7 +1,7 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 /// <summary>Crashes and errors at every step in the life of a directory that becomes large.</summary>
 public sealed class DiskCrashTests

@@ -1,8 +1,8 @@
 using System.Runtime.Loader;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 public sealed class DiskFlushTests
 {

@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 /// <content>What a crash leaves behind is repaired, and any other damage is refused.</content>
 public sealed partial class DiskStorageTests

@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Tables;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 /// <summary>Tests the store on disk, and the files that <c>StorageDirectory</c> keeps for it.</summary>
 [Real]

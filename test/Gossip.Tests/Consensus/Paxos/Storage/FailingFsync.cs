@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 /// <summary>Makes the Linux kernel answer fsync and fdatasync with an error, by a seccomp filter. A filter cannot be removed.</summary>
 internal static class FailingFsync

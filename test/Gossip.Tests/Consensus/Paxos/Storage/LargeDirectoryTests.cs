@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Tests.Transport;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 /// <summary>Tests directories of version 2, and the proportion of checkpoints to the log.</summary>
 [Real]

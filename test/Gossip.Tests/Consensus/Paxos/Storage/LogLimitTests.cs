@@ -1,8 +1,8 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 /// <summary>The size at which a checkpoint replaces the log. All sizes are multiples of the last checkpoint.</summary>
 [Real]

@@ -1,9 +1,9 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Tests.Messaging;
 using Gossip.Tests.Transport;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 [Real]
 public sealed class SharingViolationTests

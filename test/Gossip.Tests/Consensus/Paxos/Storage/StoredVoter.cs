@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Storage;
+namespace Gossip.Tests.Paxos.Storage;
 
 /// <summary>An acceptor of the lock store with its directory. The test decides when a checkpoint in the background runs.</summary>
 internal sealed class StoredVoter : IAsyncDisposable

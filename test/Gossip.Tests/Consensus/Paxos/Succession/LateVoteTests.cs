@@ -1,10 +1,10 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Succession;
+namespace Gossip.Tests.Paxos.Succession;
 
 /// <summary>A voter returns right after a recovery, and votes on a request of the lost register that reaches it late.</summary>
 public sealed class LateVoteTests

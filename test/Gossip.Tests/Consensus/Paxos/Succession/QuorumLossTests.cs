@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Succession;
+namespace Gossip.Tests.Paxos.Succession;
 
 /// <summary>Evidence that a register has lost its majority for good.</summary>
 public sealed class QuorumLossTests

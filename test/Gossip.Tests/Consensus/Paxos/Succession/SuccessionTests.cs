@@ -1,10 +1,10 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Succession;
+namespace Gossip.Tests.Paxos.Succession;
 
 /// <summary>Succession of the table in <c>AgreementEngine</c>, after voters lost their stores.</summary>
 public sealed class SuccessionTests

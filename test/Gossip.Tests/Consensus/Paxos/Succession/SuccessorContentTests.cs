@@ -1,11 +1,11 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Succession;
+namespace Gossip.Tests.Paxos.Succession;
 
 /// <summary>The value with which a successor starts. A chosen value is kept if any reachable member holds it.</summary>
 public sealed class SuccessorContentTests
@@ -38,7 +38,7 @@ public sealed class SuccessorContentTests
         Assert.NotNull(acceptor.Bind(list.Id, list.VoterAt(0), RegisterValue.CreateInitial(list.Configuration, TableState.Empty), LonelyEngine.HistoryId));
         Assert.Equal((LonelyEngine.Value, High, Ballot.None), (acceptor.PreviousValue, acceptor.PreviousBallot, acceptor.AcceptedBallot));
 
-        var again = Gossip.Agreement.Acceptor.Restore(Acceptor(2), [acceptor.CreateCheckpoint()]);
+        var again = Gossip.Paxos.Acceptor.Restore(Acceptor(2), [acceptor.CreateCheckpoint()]);
         Assert.Equal((LonelyEngine.Value, High), (again.PreviousValue, again.PreviousBallot));
     }
 

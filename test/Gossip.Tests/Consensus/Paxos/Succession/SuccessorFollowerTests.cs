@@ -1,11 +1,11 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Succession;
+namespace Gossip.Tests.Paxos.Succession;
 
 /// <summary>A node that followed a successor never votes in the earlier register again, not even after a restart.</summary>
 public sealed class SuccessorFollowerTests
@@ -106,7 +106,7 @@ public sealed class SuccessorFollowerTests
         log.ForEach(acceptor.Apply);
         var child = new HistoryId(Guid.NewGuid(), LonelyEngine.HistoryId.Incarnation, 1);
         log.Add(acceptor.Leave(child, Configuration.Of(1, [Acceptor(3)]))!);
-        acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
+        acceptor = Gossip.Paxos.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
 
         Assert.Null(acceptor.Value);
         Assert.Equal(LonelyEngine.Value, acceptor.PreviousValue);
@@ -114,7 +114,7 @@ public sealed class SuccessorFollowerTests
         Assert.IsType<Absent>(Ask(new Query(Position.None, WantsDelta: false) { Register = LonelyEngine.Value.GetRegisterId(default) }));
         Assert.IsType<Absent>(Ask(Install(LonelyEngine.Value)));
         Assert.IsType<Absent>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), LonelyEngine.HistoryId.Incarnation, 1))))); // a sibling
-        Assert.IsType<Gossip.Agreement.Installed>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), child.Incarnation, 2)))));
+        Assert.IsType<Gossip.Paxos.Installed>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), child.Incarnation, 2)))));
         Assert.Null(acceptor.FollowedRegister);
 
         AcceptorReply Ask(AcceptorRequest request)

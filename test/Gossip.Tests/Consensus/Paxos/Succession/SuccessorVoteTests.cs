@@ -1,10 +1,10 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Succession;
+namespace Gossip.Tests.Paxos.Succession;
 
 /// <summary>A store that voted for a successor never returns to the lost register or to an earlier list: it has forgotten its promises there.</summary>
 public sealed class SuccessorVoteTests
@@ -27,7 +27,7 @@ public sealed class SuccessorVoteTests
 
         var child = Value(new HistoryId(Guid.AllBitsSet, Lost, 1), 1);
         Assert.NotNull(acceptor.Handle(new Install(Ballot.None, child) { Register = child.GetRegisterId(default), To = acceptor.Self }, out reply));
-        Assert.IsType<Gossip.Agreement.Installed>(reply);
+        Assert.IsType<Gossip.Paxos.Installed>(reply);
         Assert.Null(acceptor.PreviousValue);
     }
 
@@ -54,7 +54,7 @@ public sealed class SuccessorVoteTests
         ];
         acceptor.Apply(log[^1]);
         log.Add(Bind(acceptor, Successors)!); // the bootstrap list is over, as the cluster reported
-        acceptor = Gossip.Agreement.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
+        acceptor = Gossip.Paxos.Acceptor.Restore(acceptor.Self, fromCheckpoint ? [acceptor.CreateCheckpoint()] : log);
 
         Assert.Null(acceptor.Bind(founders.Id, founders.VoterAt(2), RegisterValue.CreateInitial(founders.Configuration, TableState.Empty)));
     }

@@ -1,9 +1,9 @@
-using Gossip.Agreement;
 using Gossip.Coordination;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>A sender and a download of a real store. <see cref="RegisterSimulationTests"/> plays whole engines.</summary>
 public sealed class StateTransferTests

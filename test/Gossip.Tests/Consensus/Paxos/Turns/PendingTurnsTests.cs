@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Turns;
+namespace Gossip.Tests.Paxos.Turns;
 
 /// <summary>A caller never waits for a voter that is known to give no answer.</summary>
 public sealed class PendingTurnsTests

@@ -1,8 +1,8 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Turns;
+namespace Gossip.Tests.Paxos.Turns;
 
 /// <summary>Turns are granted in order of arrival, and each has a time limit.</summary>
 public sealed class TurnQueueTests

@@ -1,10 +1,10 @@
 using System.Net;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Tables;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Members detect a copied or restored data directory when they have seen the other copy.</summary>
 public sealed class ReplicaObserverTests

@@ -1,11 +1,11 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using Xunit;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 /// <summary>Two nodes: node 0 is the only voter, and node 1 never reads or writes.</summary>
 public sealed class StandbyTests
@@ -115,5 +115,5 @@ public sealed class StandbyTests
         Assert.Equal([Acceptor(0)], _cluster[1].Engine.Configuration!.Acceptors);
     }
 
-    private int StoredRows() => ((TableState)Gossip.Agreement.Acceptor.Restore(Acceptor(1), _cluster[1].Disk.Records).Value!.State).Rows.Count;
+    private int StoredRows() => ((TableState)Gossip.Paxos.Acceptor.Restore(Acceptor(1), _cluster[1].Disk.Records).Value!.State).Rows.Count;
 }

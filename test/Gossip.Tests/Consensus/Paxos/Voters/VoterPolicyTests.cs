@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Xunit;
 
-namespace Gossip.Tests.Agreement;
+namespace Gossip.Tests.Paxos;
 
 public sealed class VoterPolicyTests
 {

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Worlds;
+namespace Gossip.Tests.Paxos.Worlds;
 
 /// <summary>How the nodes of a world are configured.</summary>
 internal enum FoundingAdvice

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Worlds;
+namespace Gossip.Tests.Paxos.Worlds;
 
 /// <summary>Simulated first minutes of random clusters: at most one table is created.</summary>
 public sealed class BootstrapWorldTests

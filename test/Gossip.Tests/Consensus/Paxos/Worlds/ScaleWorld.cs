@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 using Gossip.Simulation.Registers;
 using Gossip.Tables;
 using static Gossip.Simulation.Registers.BootstrapSetup;
 
-namespace Gossip.Tests.Agreement.Worlds;
+namespace Gossip.Tests.Paxos.Worlds;
 
 /// <summary>
 /// A cluster with random orderly stops and starts: scaled up and down, restarted one by one, or stopped as a whole. While one node runs, the table is

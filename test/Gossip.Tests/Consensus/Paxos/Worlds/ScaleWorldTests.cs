@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Xunit;
 
-namespace Gossip.Tests.Agreement.Worlds;
+namespace Gossip.Tests.Paxos.Worlds;
 
 /// <summary>Simulated shutdowns and starts in random order.</summary>
 public sealed class ScaleWorldTests

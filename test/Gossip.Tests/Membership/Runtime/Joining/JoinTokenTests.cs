@@ -1,5 +1,5 @@
 using Gossip.Runtime;
-using Gossip.Tests.Engine;
+using Gossip.Tests.Swim;
 using Gossip.Transport;
 using Xunit;
 

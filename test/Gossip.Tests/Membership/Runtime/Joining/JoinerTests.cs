@@ -1,9 +1,9 @@
 using System.Net;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Messaging;
+using Gossip.Tests.Swim;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
 using Xunit;

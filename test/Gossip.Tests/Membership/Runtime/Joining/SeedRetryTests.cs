@@ -1,11 +1,11 @@
 using System.Net;
 using System.Threading.Channels;
 using Gossip.Discovery;
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Security;
+using Gossip.Tests.Swim;
 using Gossip.Tests.Transport;
 using Gossip.Transport;
 using Microsoft.Extensions.Logging.Abstractions;

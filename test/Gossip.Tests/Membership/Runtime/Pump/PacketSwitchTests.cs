@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Tests.Engine;
+using Gossip.Tests.Swim;
 using Gossip.Transport;
 using Gossip.Wire;
 using Microsoft.Extensions.Logging.Abstractions;

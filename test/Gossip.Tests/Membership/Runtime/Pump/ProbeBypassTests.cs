@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Security;
+using Gossip.Tests.Swim;
 using Gossip.Wire;
 using Xunit;
 

@@ -1,6 +1,6 @@
-using Gossip.Engine;
 using Gossip.Runtime;
-using Gossip.Tests.Engine;
+using Gossip.Swim;
+using Gossip.Tests.Swim;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Gossip.Wire;

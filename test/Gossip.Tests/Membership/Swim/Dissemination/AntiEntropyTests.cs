@@ -1,11 +1,11 @@
-using Gossip.Engine;
 using Gossip.Primitives;
 using Gossip.Runtime;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Dissemination;
+namespace Gossip.Tests.Swim.Dissemination;
 
 /// <summary>View exchanges: two engines compare their views over a stream until both are equal.</summary>
 public class AntiEntropyTests

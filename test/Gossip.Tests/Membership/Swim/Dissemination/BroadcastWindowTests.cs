@@ -1,9 +1,9 @@
-using Gossip.Engine;
 using Gossip.Messaging;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Dissemination;
+namespace Gossip.Tests.Swim.Dissemination;
 
 public sealed class BroadcastWindowTests
 {

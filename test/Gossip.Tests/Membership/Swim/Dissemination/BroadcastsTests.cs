@@ -1,9 +1,9 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Dissemination;
+namespace Gossip.Tests.Swim.Dissemination;
 
 public sealed class BroadcastsTests
 {

@@ -1,9 +1,9 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Tests.Performance;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Dissemination;
+namespace Gossip.Tests.Swim.Dissemination;
 
 public sealed class RingTests
 {

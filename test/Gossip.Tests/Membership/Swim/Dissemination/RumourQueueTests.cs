@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Dissemination;
+namespace Gossip.Tests.Swim.Dissemination;
 
 public class RumourQueueTests
 {

@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Simulation;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>Engines in virtual time, behind firewalls that drop only datagrams.</summary>
 public sealed class DatagramPathsTests

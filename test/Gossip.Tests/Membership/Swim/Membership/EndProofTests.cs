@@ -2,7 +2,7 @@ using Gossip.Runtime;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>What node a concludes when the lifeline to member b is closed.</summary>
 public sealed class EndProofTests

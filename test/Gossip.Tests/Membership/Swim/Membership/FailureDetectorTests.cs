@@ -1,10 +1,10 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>The failure detector as a whole. The course of single probes is in the transcripts.</summary>
 public class FailureDetectorTests

@@ -1,7 +1,7 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>The transitions that <see cref="IdentityClaim"/> documents.</summary>
 public sealed class IdentityClaimTests

@@ -1,7 +1,7 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>The introduction of a new member to all others: b joins through a, which knows c.</summary>
 public class IntroductionTests

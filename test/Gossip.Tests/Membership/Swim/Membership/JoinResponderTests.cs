@@ -1,9 +1,9 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>Which nodes may join, and the reason that a refused one gets: node b asks node a.</summary>
 public class JoinResponderTests

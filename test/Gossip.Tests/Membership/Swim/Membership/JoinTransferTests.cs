@@ -1,9 +1,9 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>Tests that the join alone gives a new member the whole member table.</summary>
 public sealed class JoinTransferTests

@@ -1,12 +1,12 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Gossip.Tests.Node;
 using Gossip.Tests.Transport;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>Tests a node that learns of a newer generation of itself while it leaves.</summary>
 [Real]

@@ -1,9 +1,9 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 public class LeaveProtocolTests
 {

@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 public sealed class MemberIndexTests
 {

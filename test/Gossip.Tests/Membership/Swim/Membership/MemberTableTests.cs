@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>Tests that the state of an engine is bounded, however many members come and go.</summary>
 public sealed class MemberTableTests

@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>
 /// All nodes converge on the highest statement about a member, in whatever order the statements arrive. They are drawn from

@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Simulation;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>The rules one by one, seen from node a.</summary>
 public class MembershipRulesTests

@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Primitives;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>The order of probes. It is random, and its rules hold for every seed.</summary>
 public class ProbeScheduleTests

@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Wire;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>
 /// The course of single probes as transcripts that read like a conversation: a command, a line of dashes, and what node a did.
@@ -18,7 +18,7 @@ namespace Gossip.Tests.Engine.Membership;
 /// </remarks>
 public class ProbeTranscriptTests
 {
-    private const string Folder = "test/Gossip.Tests/Engine/Membership/Transcripts";
+    private const string Folder = "test/Gossip.Tests/Membership/Swim/Membership/Transcripts";
     private const string Dashes = "----";
 
     public static TheoryData<string> Names => ["direct", "indirect", "nacks", "refused", "firewall", "broken", "relay", "accusers", "two-nodes"];

@@ -1,8 +1,8 @@
-using Gossip.Engine;
 using Gossip.Simulation;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 /// <summary>The timing formulas with their results, so that a changed formula shows its effect.</summary>
 public class ProtocolTimingTests

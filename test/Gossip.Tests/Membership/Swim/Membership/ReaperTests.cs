@@ -1,7 +1,7 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Membership;
+namespace Gossip.Tests.Swim.Membership;
 
 public class ReaperTests
 {

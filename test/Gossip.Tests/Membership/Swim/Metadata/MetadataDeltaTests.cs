@@ -1,8 +1,8 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Tests.Performance;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Metadata;
+namespace Gossip.Tests.Swim.Metadata;
 
 public class MetadataDeltaTests
 {

@@ -1,7 +1,7 @@
-using Gossip.Engine;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Metadata;
+namespace Gossip.Tests.Swim.Metadata;
 
 public class MetadataMapTests
 {

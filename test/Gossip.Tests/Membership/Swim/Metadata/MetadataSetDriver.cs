@@ -1,9 +1,9 @@
 using System.Buffers;
-using Gossip.Engine;
+using Gossip.Swim;
 using Gossip.Wire;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Metadata;
+namespace Gossip.Tests.Swim.Metadata;
 
 /// <summary>Moves deltas between fact sets as bytes.</summary>
 internal static class MetadataSetDriver

@@ -1,9 +1,9 @@
 using FsCheck;
 using FsCheck.Fluent;
-using Gossip.Engine;
+using Gossip.Swim;
 using Xunit;
 
-namespace Gossip.Tests.Engine.Metadata;
+namespace Gossip.Tests.Swim.Metadata;
 
 public class MetadataSetReplicationTests
 {

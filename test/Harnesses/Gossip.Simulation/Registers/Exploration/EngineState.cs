@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;

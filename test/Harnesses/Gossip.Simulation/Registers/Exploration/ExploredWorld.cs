@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;

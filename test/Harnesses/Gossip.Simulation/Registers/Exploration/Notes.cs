@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using Gossip.Agreement;
+using Gossip.Paxos;
 
 namespace Gossip.Simulation.Registers;
 

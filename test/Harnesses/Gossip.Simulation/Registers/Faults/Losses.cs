@@ -1,4 +1,4 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 using Gossip.Primitives;
 
 namespace Gossip.Simulation.Registers;

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Gossip.Agreement;
 using Gossip.Coordination;
-using Gossip.Registers;
+using Gossip.Paxos;
+using Gossip.PaxosHost;
 
 namespace Gossip.World;
 

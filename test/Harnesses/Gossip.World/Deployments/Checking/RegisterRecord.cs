@@ -1,4 +1,4 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 
 namespace Gossip.World;
 

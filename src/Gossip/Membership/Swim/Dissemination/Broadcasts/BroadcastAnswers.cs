@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Answers other members' requests for broadcasts that they missed. The answer is sent the way the request arrived: as datagrams, or on the request's

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Counters for broadcast repair, which delivers the broadcasts that a member missed. They cover all generations of a node. The engine writes the counters,

@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The limits of broadcast repair, in which each member keeps recent broadcasts in a window, and others request the ones that they missed. The limits apply

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>One broadcast that is kept for members that missed it.</summary>
 internal sealed class KeptBroadcast(BroadcastOrigin origin, ulong sequence, byte[] body, Instant sentAt, bool isLarge)

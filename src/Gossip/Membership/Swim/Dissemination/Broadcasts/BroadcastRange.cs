@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// A set of broadcasts from one origin (sending node) that a node has or wants. It is a bitmap, because the sequence numbers are mostly consecutive.

@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Delivers the broadcasts that a member missed, like the lazy push of Plumtree (Leitão et al. 2007). Nodes send digests that list the broadcasts they

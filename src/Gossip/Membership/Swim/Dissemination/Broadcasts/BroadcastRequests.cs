@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Requests each missing broadcast from a member that announced it. If no answer arrives, asks another member.</summary>
 internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts wanted, BroadcastTiming timing)

@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The intervals and timeouts of broadcast repair. Nodes send each other digests (lists) of the broadcasts that they keep, and request the ones that they

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The broadcasts that this node has seen, grouped by origin (sending node). Their bytes are kept for a while, so that other members can request them.

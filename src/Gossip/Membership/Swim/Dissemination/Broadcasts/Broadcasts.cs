@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The result of sending a broadcast.</summary>
 internal enum BroadcastOutcome

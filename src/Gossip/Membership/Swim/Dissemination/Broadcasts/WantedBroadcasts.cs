@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>A broadcast that this node lacks and other members have.</summary>
 internal sealed class WantedBroadcast(NodeInstance origin, ulong sequence, bool isLarge, bool isOffered)

@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The local health score (Lifeguard §IV-A). If a node misses answers or has to refute a suspicion, the fault may be its own, so its score rises. A higher

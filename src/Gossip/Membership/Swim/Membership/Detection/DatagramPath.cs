@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Whether datagrams travel to a member and back, as far as this node knows.</summary>
 internal enum DatagramVerdict : byte

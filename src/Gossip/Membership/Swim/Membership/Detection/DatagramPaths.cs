@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Decides for each member whether this node sends it datagrams or uses the connection. All senders follow the decision: the engine through

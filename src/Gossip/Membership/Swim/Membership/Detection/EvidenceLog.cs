@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The evidence about the state of one member in its current generation. Keeps the latest 32 entries.</summary>
 internal sealed class EvidenceLog

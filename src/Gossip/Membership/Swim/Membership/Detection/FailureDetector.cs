@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Probes members, and suspects those that do not answer (SWIM §3.1, Lifeguard §IV-A). If a direct probe times out, this node asks other members (helpers)

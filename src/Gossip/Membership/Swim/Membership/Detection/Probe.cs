@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// One probe by the <see cref="FailureDetector"/>, from the first ping until the target answers or is suspected. Instances are pooled and reused.

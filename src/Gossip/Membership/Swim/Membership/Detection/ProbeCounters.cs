@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Counts the probes of a node over all its generations. The engine writes the counters, and any thread may read them.</summary>
 internal sealed class ProbeCounters

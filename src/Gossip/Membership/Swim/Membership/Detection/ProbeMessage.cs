@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The layout shared by the four failure detection messages: ping, ack, ping request and nack. A sequence number pairs requests with answers. A request

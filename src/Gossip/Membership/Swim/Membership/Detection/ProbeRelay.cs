@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Acts as a helper, which probes members on behalf of other nodes (SWIM §3.1: ping-req). If the target does not answer in time, the requester gets a nack

@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Chooses the next member to probe, in round-robin order (SWIM §4.3). The list is shuffled after each round, and new members are inserted at a random

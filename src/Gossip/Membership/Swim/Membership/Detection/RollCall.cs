@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>What a <see cref="RollCall"/> asks the members about the target of a probe.</summary>
 [Flags]

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The reasons to believe that a member's process runs, even if its machine refuses connections.</summary>
 /// <remarks>An answer expires, because the process can still end. A dead member keeps its signs, because a pause can have any length.</remarks>

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The suspected members, and the earliest time at which one of their suspicions expires. That time is cached, because it is read after every call into the

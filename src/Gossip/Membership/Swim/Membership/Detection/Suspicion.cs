@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Tracks how long a suspected member has to refute the suspicion (Lifeguard §IV-B). The timeout starts long, because a single accuser may itself be the

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Gives each member its <see cref="MemberVerdict"/>, and keeps the evidence for it. The voters, the cache and silos act on that verdict.</summary>
 internal sealed class Verdicts(EngineContext context)

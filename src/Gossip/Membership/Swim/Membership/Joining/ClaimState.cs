@@ -1,4 +1,4 @@
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The states of an <see cref="IdentityClaim"/>.</summary>
 internal enum ClaimState

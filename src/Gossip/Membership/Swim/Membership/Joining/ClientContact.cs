@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Keeps a client's view of the members up to date. A client is not a member, so no node dials it or gossips to it. Instead it polls one member, its

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Follows the acknowledgement of a client's poll, once for each member that the contact suspects. It holds until the next acknowledgement.</summary>
 [WireMessage]

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The addresses of dead members that have been removed from the member table. The node keeps trying to join through these addresses indefinitely, at growing

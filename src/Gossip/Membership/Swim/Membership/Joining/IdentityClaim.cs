@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Decides whether a node may use its id, if another process has it too. Pure. It outlasts the node's generations.

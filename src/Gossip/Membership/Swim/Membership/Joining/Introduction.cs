@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Completes a join. The node first fetches the members and their tags from its host, the node that accepted the join. It then greets up to 32 members, by

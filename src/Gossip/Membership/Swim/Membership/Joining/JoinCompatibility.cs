@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Compares the versions and cluster names in a join message with this node's, and explains a mismatch. Both sides of a join use it.</summary>
 internal sealed class JoinCompatibility(EngineContext context)

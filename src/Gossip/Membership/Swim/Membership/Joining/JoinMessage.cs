@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// A join request or its reply. Both have the same layout: a token that pairs them, the sender's protocol and application versions, and the sender's member

@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// The newcomer's side of a join. It sends a request over a connection to a member (the host), whose <see cref="JoinResponder"/> replies. An accepted newcomer

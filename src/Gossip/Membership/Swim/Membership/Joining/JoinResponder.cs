@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The host's side of a join: accepts or refuses a newcomer. <see cref="JoinRequester"/> is the other side.</summary>
 /// <remarks>

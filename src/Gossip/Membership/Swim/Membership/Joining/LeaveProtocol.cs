@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Leaves the cluster in two steps. First the node announces that it is leaving, and finishes its work. Then it announces that it has left, and waits for a few

@@ -1,6 +1,6 @@
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Contacts dead members, so that the two sides of a healed partition find each other. The longer a member has been dead, the less often it is contacted.

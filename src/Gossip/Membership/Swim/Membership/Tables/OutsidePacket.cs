@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>The parts of a packet that decide whether it is accepted, if its sender is not a present member.</summary>
 /// <param name="Mark">The sender's table, or null if the packet names none.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Primitives;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// When the tables without data directories that this node has met were created, on its own monotonic clock. A successor keeps the age of its predecessor.

@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Tells nodes outside the view that this cluster has a table, by sending them a <see cref="TableCall"/>.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Tells a node outside the sender's view that the sender's cluster has a table. The packet's <see cref="TableMark"/> names that table.</summary>
 /// <param name="Side">The sender's cluster.</param>

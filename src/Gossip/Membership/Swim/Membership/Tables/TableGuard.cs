@@ -1,7 +1,7 @@
 using Gossip.Primitives;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>
 /// Keeps two clusters with different agreed tables from merging. They can have the same name and key, and a node of one can get the address of a dead member

@@ -1,6 +1,6 @@
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Names the table of a packet's sender. It ends each membership packet that has room for it.</summary>
 /// <param name="Table">64 bits of the table's random identity.</param>

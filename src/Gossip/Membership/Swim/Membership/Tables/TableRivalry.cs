@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gossip.Wire;
 
-namespace Gossip.Engine;
+namespace Gossip.Swim;
 
 /// <summary>Two groups of nodes that have the same cluster name, and each a table of its own.</summary>
 /// <param name="Own">The side of the node that reports this.</param>

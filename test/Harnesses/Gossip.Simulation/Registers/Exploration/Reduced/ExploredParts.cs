@@ -1,4 +1,4 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 
 namespace Gossip.Simulation.Registers;
 
@@ -49,12 +49,12 @@ internal sealed record SentRequest(int Proposer, int Acceptor, AcceptorRequest R
 internal sealed record SentReply(int Proposer, int Acceptor, AcceptorReply Reply, Belonging Belongs)
 {
     /// <summary>Whether a proposer ignores the reply if its tag is not the current one.</summary>
-    public bool IsTagged => Reply is Promise or Accepted or Rejected or Installed or Staged or Agreement.Report;
+    public bool IsTagged => Reply is Promise or Accepted or Rejected or Installed or Staged or Paxos.Report;
 
     /// <summary>
     /// Whether a second copy in the same phase has no effect. A proposer stores votes and refusals in a set, and takes the higher of two rounds.
     /// </summary>
-    public bool IsIdempotent => Reply is Promise { Delta.Full: not null } or Accepted or Rejected or Staged or Agreement.Report or Moved;
+    public bool IsIdempotent => Reply is Promise { Delta.Full: not null } or Accepted or Rejected or Staged or Paxos.Report or Moved;
 
     public override string ToString() => $"a{Acceptor}->p{Proposer} {Reply.GetType().Name} ({Belongs})";
 }

@@ -1,5 +1,5 @@
 using System.Reflection;
-using Gossip.Agreement;
+using Gossip.Paxos;
 
 namespace Gossip.Simulation.Registers;
 

@@ -1,4 +1,4 @@
-using Gossip.Agreement;
+using Gossip.Paxos;
 
 namespace Gossip.Simulation.Registers;
 
@@ -211,7 +211,7 @@ internal sealed partial class ReducedWorlds
             Accepted => sent.Belongs == Belonging.Phase && proposer.IsAccepting,
             Rejected => sent.Belongs == Belonging.Phase && (proposer.IsPreparing || proposer.IsAccepting),
             Installed => sent.Belongs == Belonging.Phase && !proposer.IsResting,
-            Staged or Agreement.Report => sent.Belongs == Belonging.Staging && proposer.IsStaging,
+            Staged or Paxos.Report => sent.Belongs == Belonging.Staging && proposer.IsStaging,
             NeedsBase or Moved => !IsDone(sent.Proposer, proposer),
             _ => true,
         };
