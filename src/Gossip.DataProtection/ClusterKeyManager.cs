@@ -19,16 +19,16 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
     private readonly XmlKeyManager _keys;
     private readonly IGossipLocks _locks;
     private readonly StoreRepository _repository;
-    private readonly UsableKeys _usable;
+    private readonly ActiveKeySelector _usable;
     private readonly KeyLookups _lookups;
     private readonly TimeProvider _time;
     private volatile CancellationTokenSource _changed = new();
     private volatile IReadOnlyCollection<IKey> _known = [];
-    private volatile KeyCopy? _parsed;
+    private volatile KeyRingSnapshot? _parsed;
     private volatile Lazy<IKey?>? _fallback;
     private volatile Exception? _failure;
 
-    public ClusterKeyManager(XmlKeyManager keys, IGossipLocks locks, StoreRepository repository, Meter meter, UsableKeys usable, TimeProvider time)
+    public ClusterKeyManager(XmlKeyManager keys, IGossipLocks locks, StoreRepository repository, Meter meter, ActiveKeySelector usable, TimeProvider time)
     {
         _keys = keys;
         _locks = locks;

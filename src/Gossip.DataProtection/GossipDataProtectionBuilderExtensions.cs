@@ -36,17 +36,17 @@ public static class GossipDataProtectionBuilderExtensions
             return builder;
         }
 
-        services.AddSingleton<IValidateOptions<GossipOptions>>(new DirectoryDemand("the Data Protection keys"));
+        services.AddSingleton<IValidateOptions<GossipOptions>>(new DataDirectoryValidator("the Data Protection keys"));
         services.AddGossipApplication("keys", needsMember: false).AddMetrics().AddLogging();
         AddRepository(services);
-        Decorate<IDefaultKeyResolver, UsableKeys>(services, static (own, provider) =>
+        Decorate<IDefaultKeyResolver, ActiveKeySelector>(services, static (own, provider) =>
             new(own, provider.GetRequiredService<StoreRepository>(), provider.GetRequiredService<IOptions<KeyManagementOptions>>().Value, Logger(provider)));
         services.AddSingleton(static provider => new ClusterKeyManager(
             ActivatorUtilities.CreateInstance<XmlKeyManager>(provider),
             provider.GetRequiredService<IGossipLocks>(),
             provider.GetRequiredService<StoreRepository>(),
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
-            provider.GetRequiredService<UsableKeys>(),
+            provider.GetRequiredService<ActiveKeySelector>(),
             provider.GetRequiredService<GossipNode>().Time));
         services.Replace(ServiceDescriptor.Singleton<IKeyManager>(static provider => provider.GetRequiredService<ClusterKeyManager>()));
         services.AddHostedService<KeyWatcher>();
@@ -65,7 +65,7 @@ public static class GossipDataProtectionBuilderExtensions
             new StoreRepository(provider.GetRequiredService<StoredKeys>(), provider.GetRequiredService<GossipNode>(), Logger(provider)));
         services.AddOptions<KeyManagementOptions>().Configure<StoreRepository, IServiceProvider>(static (options, repository, provider) =>
         {
-            repository.Former ??= options.XmlRepository is { } former ? new FormerRepository(former, Logger(provider)) : null;
+            repository.Former ??= options.XmlRepository is { } former ? new PreviousKeyRepository(former, Logger(provider)) : null;
             options.XmlRepository = repository;
         });
     }

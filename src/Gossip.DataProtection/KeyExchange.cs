@@ -10,14 +10,14 @@ internal sealed class KeyExchange(GossipNode node, string prefix)
 
     private static readonly RequestOptions Options = new() { Timeout = TimeSpan.FromSeconds(2) };
 
-    public IDisposable Offer(Func<KeyCopy> copy) => node.Messages.HandleRequest(MessageType, (request, _) =>
+    public IDisposable Offer(Func<KeyRingSnapshot> copy) => node.Messages.HandleRequest(MessageType, (request, _) =>
     {
         var isOwn = (string?)XElement.Parse(request.ReadText()).Attribute("prefix") == prefix;
-        return new ValueTask<MessagePayload>(ToPayload((isOwn ? copy() : KeyCopy.Empty).ToXml()));
+        return new ValueTask<MessagePayload>(ToPayload((isOwn ? copy() : KeyRingSnapshot.Empty).ToXml()));
     });
 
     /// <summary>Returns the first answer that has keys, so that an unresponsive member delays nothing.</summary>
-    public async Task<KeyCopy?> FetchAsync()
+    public async Task<KeyRingSnapshot?> FetchAsync()
     {
         if (node.State != GossipNodeState.Running)
         {
@@ -37,17 +37,17 @@ internal sealed class KeyExchange(GossipNode node, string prefix)
 
     private static MessagePayload ToPayload(XElement element) => MessagePayload.FromText(element.ToString(SaveOptions.DisableFormatting));
 
-    private async Task<KeyCopy> AskAsync(ClusterMember member)
+    private async Task<KeyRingSnapshot> AskAsync(ClusterMember member)
     {
         try
         {
             var request = ToPayload(new XElement("get", new XAttribute("prefix", prefix)));
             var reply = await node.Messages.RequestAsync(member.Id, MessageType, request, Options, CancellationToken.None).ConfigureAwait(false);
-            return KeyCopy.FromXml(XElement.Parse(reply.ReadText()));
+            return KeyRingSnapshot.FromXml(XElement.Parse(reply.ReadText()));
         }
         catch (Exception e) when (e is GossipException or XmlException)
         {
-            return KeyCopy.Empty; // not every member uses Data Protection
+            return KeyRingSnapshot.Empty; // not every member uses Data Protection
         }
     }
 }

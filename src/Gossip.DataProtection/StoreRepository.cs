@@ -17,7 +17,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
     private readonly IDisposable _offer;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private KeyCopy _copy = KeyCopy.Empty;
+    private KeyRingSnapshot _copy = KeyRingSnapshot.Empty;
     private Exception? _failure;
     private Task? _load;
 
@@ -30,12 +30,12 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
         _offer = _exchange.Offer(() => Copy);
     }
 
-    public FormerRepository? Former { get; set; }
+    public PreviousKeyRepository? Former { get; set; }
 
     public string LockName => _stored.Prefix + "create";
 
     /// <summary>The same object until the ring changes.</summary>
-    public KeyCopy Copy => Volatile.Read(ref _copy);
+    public KeyRingSnapshot Copy => Volatile.Read(ref _copy);
 
     /// <summary>The reason why the latest read of the store failed or is late.</summary>
     public Exception? Failure => Volatile.Read(ref _failure);
@@ -119,7 +119,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
             if (Copy is { Entries.IsEmpty: true } empty)
             {
                 var other = await _exchange.FetchAsync().ConfigureAwait(false)
-                    ?? (Former is { Entries.IsEmpty: false } former ? new KeyCopy(Mark: null, former.Entries) : empty);
+                    ?? (Former is { Entries.IsEmpty: false } former ? new KeyRingSnapshot(Mark: null, former.Entries) : empty);
                 Interlocked.CompareExchange(ref _copy, other, empty);
             }
         }
@@ -139,7 +139,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
     {
         try
         {
-            KeyCopy held, read;
+            KeyRingSnapshot held, read;
             do
             {
                 held = Copy;
@@ -158,7 +158,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
     }
 
     /// <summary>Returns false if a concurrent read has replaced the copy. An unchanged ring keeps its object, because callers compare references.</summary>
-    private bool TryReplaceCopy(KeyCopy held, KeyCopy read)
+    private bool TryReplaceCopy(KeyRingSnapshot held, KeyRingSnapshot read)
     {
         var next = read.IsSameAs(held) ? held : read;
         return ReferenceEquals(Interlocked.CompareExchange(ref _copy, next, held), held);

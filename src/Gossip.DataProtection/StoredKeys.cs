@@ -19,7 +19,7 @@ internal sealed class StoredKeys(IGossipStore store, string? application, ILogge
     public static string NameOf(Guid key) => $"key-{key:D}";
 
     /// <summary>Reads the ring, and adds the entries that the store has lost or has yet to import.</summary>
-    public async Task<KeyCopy> SynchronizeAsync(KeyCopy held, FormerRepository? former)
+    public async Task<KeyRingSnapshot> SynchronizeAsync(KeyRingSnapshot held, PreviousKeyRepository? former)
     {
         // The mark is read second, so that it reveals a loss between the two reads.
         var entries = await ListAsync(Prefix).ConfigureAwait(false);

@@ -3,7 +3,9 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Gossip.Generator;
 
-/// <summary>Adds <c>Write</c> and <c>TryRead</c> to each type with <c>[WireMessage]</c>. src/Gossip/Common/Wire/Declarations.cs describes the attributes.</summary>
+/// <summary>
+/// Adds <c>Write</c> and <c>TryRead</c> to each type with <c>[WireMessage]</c>. src/Gossip/Common/Wire/Declarations.cs describes the attributes.
+/// </summary>
 [Generator(LanguageNames.CSharp)]
 internal sealed class WireGenerator : IIncrementalGenerator
 {

@@ -13,11 +13,11 @@ namespace Gossip.Schedules;
 /// </summary>
 internal sealed partial class ScheduleRunner(
     ScheduleName schedule,
-    Timetable timetable,
+    OccurrenceCalculator timetable,
     Func<Occurrence, CancellationToken, Task> job,
     IGossipLocks locks,
     IGossipStore store,
-    PoolWatch pool,
+    ThreadPoolMonitor pool,
     Meter meter,
     ILogger logger,
     TimeProvider time) : BackgroundService, IHostedLifecycleService, IHealthCheck
@@ -213,12 +213,12 @@ internal sealed partial class ScheduleRunner(
     {
         var expression = (await store.GetAsync(ExpressionKey, cancellationToken).ConfigureAwait(false))?.ReadText();
         var entry = await store.GetAsync(Key, cancellationToken).ConfigureAwait(false)
-            ?? await RecordAsync(Timetable.Beginning(time.GetUtcNow()), leadership, cancellationToken).ConfigureAwait(false);
+            ?? await RecordAsync(OccurrenceCalculator.Beginning(time.GetUtcNow()), leadership, cancellationToken).ConfigureAwait(false);
         var last = DateTimeOffset.ParseExact(entry.ReadText(), "O", CultureInfo.InvariantCulture);
         if ((expression is not null && expression != timetable.Text) || timetable.IsForeign(last))
         {
             var now = time.GetUtcNow();
-            last = Timetable.Beginning(now > last ? now : last);
+            last = OccurrenceCalculator.Beginning(now > last ? now : last);
             await RecordAsync(last, leadership, cancellationToken).ConfigureAwait(false);
             LogChanged(logger, Name, last);
         }

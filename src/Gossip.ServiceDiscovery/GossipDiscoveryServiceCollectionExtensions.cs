@@ -43,7 +43,7 @@ public static class GossipDiscoveryServiceCollectionExtensions
             provider.GetRequiredService<IMeterFactory>().Create("Gossip"),
             provider.GetRequiredService<SafeLogger<MemberUrls>>()));
         services.AddHostedService(static provider => provider.GetRequiredService<MemberUrls>()).AddHostedService<UrlPublisher>();
-        services.AddSingleton<EarlyRequests>();
+        services.AddSingleton<LazyNodeStarter>();
         services.PostConfigureAll<HttpClientFactoryOptions>(static options => options.HttpMessageHandlerBuilderActions.Add(MemberHandler.Install));
 
         // First, because the provider that passes a name on to DNS takes every name that has no endpoint yet.

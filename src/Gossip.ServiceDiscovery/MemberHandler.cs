@@ -10,7 +10,7 @@ namespace Gossip.ServiceDiscovery;
 /// Sends each attempt of a request to a member. Only the names of other providers go through .NET's resolving handler, because that may repeat a failed
 /// member, and hides the target of a redirect.
 /// </summary>
-internal sealed class MemberHandler(MemberUrls urls, EarlyRequests early, ServiceEndpointResolver resolver, DelegatingHandler resolving) : DelegatingHandler
+internal sealed class MemberHandler(MemberUrls urls, LazyNodeStarter early, ServiceEndpointResolver resolver, DelegatingHandler resolving) : DelegatingHandler
 {
     private static readonly HttpRequestOptionsKey<Uri[]> Attempts = new("Gossip.ServiceDiscovery.Attempts");
 

@@ -32,7 +32,7 @@ internal static class GossipCommand
             return ExitCode.Usage;
         }
 
-        if (parsed.Action is not (HelpWithExamples or ParseErrorAction) && EmptyWords.Find(parsed) is { } empty)
+        if (parsed.Action is not (HelpWithExamples or ParseErrorAction) && EmptyArgumentCheck.Find(parsed) is { } empty)
         {
             await terminal.Error.WriteLineAsync($"{empty} Give it a value. In a script, check that its variable is set.", CancellationToken.None);
             return ExitCode.Usage;

@@ -101,7 +101,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         ];
         if (partition == 0 && _directory.OwnStorage is { } storage)
         {
-            var rows = new AgentRows(_provider, storage, _directory.PubSub, _services);
+            var rows = new PullingAgentCleanup(_provider, storage, _directory.PubSub, _services);
             jobs.Add(_jobs.RepeatAsync("remove the rows of version 0.14", rows.CleanAsync, 5 * CheckPause, stop));
         }
 

@@ -244,7 +244,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [Fact]
     public void Member_without_a_table_is_named_while_no_machine_may_fail()
     {
-        VoterCheck.Member[] members = [new("silo", new AgreementNotice { ReplicaId = Guid.NewGuid(), IsDurable = true }), new("tiebreaker", Notice: null)];
+        VoterCheck.Member[] members = [new("silo", new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), IsDurable = true }), new("tiebreaker", Notice: null)];
 
         Assert.Contains("tiebreaker", Assert.Single(VoterCheck.FindIdleMembers(members, machinesThatMayFail: 0)).Text, StringComparison.Ordinal);
         Assert.Empty(VoterCheck.FindIdleMembers(members, machinesThatMayFail: 1));
@@ -258,8 +258,8 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     {
         VoterCheck.Member[] members =
         [
-            new("seed", new AgreementNotice { ReplicaId = Guid.NewGuid(), BootstrapIndex = 0, IsDurable = isDurable }),
-            new("other", new AgreementNotice { ReplicaId = Guid.NewGuid(), BootstrapIndex = indexOfOther }),
+            new("seed", new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), BootstrapIndex = 0, IsDurable = isDurable }),
+            new("other", new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), BootstrapIndex = indexOfOther }),
         ];
 
         Assert.Equal(notes, VoterCheck.FindOnlySeed(members).Count(static note => note.Text.StartsWith("seed ", StringComparison.Ordinal)));

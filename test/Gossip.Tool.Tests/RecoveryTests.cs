@@ -50,7 +50,7 @@ public sealed class RecoveryTests
         {
             await node.Store.GetAsync<int>("invoice", Token);
             await Awaiting.UntilAsync(async () => await node.GetTableStatusAsync(Token) is { Voters.Length: 3, Coordination.Voters.Length: 3 });
-            await Awaiting.UntilAsync(() => Paxos.ReplicaNote.Load(nodes.DirectoryOf(node.View.Local.Name))?.VoterNames.Count('\n') == 3);
+            await Awaiting.UntilAsync(() => Paxos.ReplicaMetadata.Load(nodes.DirectoryOf(node.View.Local.Name))?.VoterNames.Count('\n') == 3);
         }
 
         await Task.WhenAll(before.Select(nodes.KillAsync));

@@ -14,7 +14,7 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
 {
     private readonly Meter _meter = new("schedules");
     private readonly LogLines _log = new();
-    private readonly PoolWatch _pool = new();
+    private readonly ThreadPoolMonitor _pool = new();
     private readonly List<ScheduleRunner> _runners = [];
     private readonly ConcurrentQueue<(string Node, DateTimeOffset Time)> _runs = [];
     private GossipTestCluster _cluster = null!;
@@ -144,7 +144,7 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
 
     private Task StartAsync(string node, string cron, TimeProvider? time = null, bool isEndless = false, string? application = null)
     {
-        var timetable = Timetable.Parse(cron, new(), _cluster.Time.GetUtcNow());
+        var timetable = OccurrenceCalculator.Parse(cron, new(), _cluster.Time.GetUtcNow());
         _runners.Add(new ScheduleRunner(
             new("job", application), timetable, RunAsync, _cluster[node].Locks, _cluster[node].Store.Unrestricted, _pool, _meter, _log, time ?? _cluster.Time));
         return _runners[^1].StartAsync(Token);

@@ -85,7 +85,7 @@ public sealed class ScheduleTests
     {
         await using var cluster = await MemoryNodes.StartAsync("a", "b", "c");
         using var meter = new Meter("schedules");
-        using var pool = new PoolWatch();
+        using var pool = new ThreadPoolMonitor();
         ConcurrentQueue<(string Node, Occurrence Occurrence)> runs = [];
         var runners = cluster.Nodes.Select(node => new ScheduleRunner(
             new("job", Application: null),
@@ -152,7 +152,7 @@ public sealed class ScheduleTests
 
     private static DateTimeOffset At(string utc) => DateTimeOffset.Parse(utc, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
 
-    private static Timetable Parse(string cron, ScheduleOptions options) => Timetable.Parse(cron, options, At("2027-01-01"));
+    private static OccurrenceCalculator Parse(string cron, ScheduleOptions options) => OccurrenceCalculator.Parse(cron, options, At("2027-01-01"));
 
     private sealed class FailingJob(Channel<Occurrence> runs) : IScheduledJob
     {

@@ -74,7 +74,7 @@ public sealed partial class DocumentedSettingsTests
         using var host = builder.Build();
 
         Assert.Empty(GossipOptionsValidator.Check(host.Services.GetRequiredService<IOptions<GossipOptions>>().Value));
-        foreach (var validator in host.Services.GetServices<IConfigurationValidator>().OfType<SiloDirectoryDemand>())
+        foreach (var validator in host.Services.GetServices<IConfigurationValidator>().OfType<SiloDirectoryValidator>())
         {
             validator.ValidateConfiguration();
         }

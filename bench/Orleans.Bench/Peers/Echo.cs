@@ -62,7 +62,7 @@ internal sealed class Echo : IDisposable
         var isRead = call.Feature == Feature.StateRead;
         var first = _round;
         var clock = Stopwatch.StartNew();
-        while (clock.Elapsed < FeatureDesk.Round)
+        while (clock.Elapsed < FeatureCalls.Round)
         {
             var packet = isRead ? new EchoPacket(++_round, AnswerBytes, Flushes: 0) : new EchoPacket(++_round, call.AtATime * WriteBytes, Flushes: 1);
             _toCoordinator.Send(packet);

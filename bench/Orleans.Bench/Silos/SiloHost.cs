@@ -29,10 +29,10 @@ internal static class SiloHost
         using var meters = settings.Key is null ? null : Sdk.CreateMeterProviderBuilder().AddMeter("Gossip").AddInMemoryExporter(new List<Metric>()).Build();
         using var host = Build(settings, logs: !settings.IsQuiet);
         using var ended = new CancellationTokenSource();
-        var desk = new TaskCompletionSource<SiloDesk>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var serving = Task.Factory.StartNew(() => Serve(desk.Task, ended), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var commands = new TaskCompletionSource<SiloCommands>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var serving = Task.Factory.StartNew(() => Serve(commands.Task, ended), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         await host.StartAsync(ended.Token);
-        desk.SetResult(ActivatorUtilities.CreateInstance<SiloDesk>(host.Services));
+        commands.SetResult(ActivatorUtilities.CreateInstance<SiloCommands>(host.Services));
         await serving;
         await host.StopAsync();
         return 0;
@@ -111,7 +111,7 @@ internal static class SiloHost
         };
         if (settings.Peers is { } peers)
         {
-            Features.FeatureDesk.AddTo(silo, peers);
+            Features.FeatureCalls.AddTo(silo, peers);
         }
 
         if (settings.Filters != CallFilters.None)
@@ -180,22 +180,22 @@ internal static class SiloHost
 
     /// <summary>Reads standard input from the beginning, so that a silo also notices the end of its parent while it is starting.</summary>
     /// <remarks>Even an asynchronous read of the console blocks a thread, which must not be one of the pool.</remarks>
-    private static void Serve(Task<SiloDesk> desk, CancellationTokenSource ended)
+    private static void Serve(Task<SiloCommands> commands, CancellationTokenSource ended)
     {
         const int Stuck = 1;
         using var input = new StreamReader(Console.OpenStandardInput());
         while (input.ReadLine() is { } line)
         {
-            _ = Task.Run(() => AnswerAsync(desk, JsonSerializer.Deserialize<Command>(line)!));
+            _ = Task.Run(() => AnswerAsync(commands, JsonSerializer.Deserialize<Command>(line)!));
         }
 
         _ = Task.Delay(StopPatience).ContinueWith(static _ => Environment.Exit(Stuck), TaskScheduler.Default);
         ended.Cancel();
     }
 
-    private static async Task AnswerAsync(Task<SiloDesk> desk, Command command)
+    private static async Task AnswerAsync(Task<SiloCommands> commands, Command command)
     {
-        var answer = await (await desk).AnswerAsync(command);
+        var answer = await (await commands).AnswerAsync(command);
         Console.Out.WriteLine(JsonSerializer.Serialize(answer));
     }
 }

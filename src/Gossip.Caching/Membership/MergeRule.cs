@@ -1,7 +1,7 @@
 namespace Gossip.Caching;
 
 /// <summary>What a member does about a peer's table that differs from its own.</summary>
-internal enum MergeVerdict
+internal enum MergeDecision
 {
     /// <summary>It keeps its table.</summary>
     Stay,
@@ -29,7 +29,7 @@ internal static class MergeRule
     public static (bool HasWrites, int Members, long Weight, ulong OldestMember) Rank(PartitionTable table, long weight) =>
         (weight > 0, table.Members.Length, weight, table.Members[0].Id);
 
-    public static MergeVerdict Judge(LocalCache ours, PartitionTable theirs, Peer peer, TimeSpan now)
+    public static MergeDecision Judge(LocalCache ours, PartitionTable theirs, Peer peer, TimeSpan now)
     {
         var isPeerServing = peer.Status.HasLease && now - peer.Status.Echo < CacheTiming.Lease;
         var isAtLeastAsNew = theirs.Origin == ours.Table.Origin && theirs.Number >= ours.Table.Number;
@@ -39,18 +39,18 @@ internal static class MergeRule
             if (isListed && theirs.Number > ours.Table.Number)
             {
                 // A node that knows no machines drops the non-voters from a table. There are none while it is a member.
-                return peer.Status.Machine != 0 || ours.Table.HasNode(peer.Node) || peer.IsMember ? MergeVerdict.CatchUp : MergeVerdict.Stay;
+                return peer.Status.Machine != 0 || ours.Table.HasNode(peer.Node) || peer.IsMember ? MergeDecision.CatchUp : MergeDecision.Stay;
             }
 
             var isRemovedByOwnCache = !isListed && ours.Table.HasNode(peer.Node);
             var isLeftBehind = isPeerServing && ours.IsCutOff;
             if (isRemovedByOwnCache || isLeftBehind)
             {
-                return MergeVerdict.Expelled;
+                return MergeDecision.Expelled;
             }
         }
 
-        return isPeerServing && LeadsOtherCache(ours.Table, theirs, peer) ? JudgeOtherCache(ours, theirs, peer) : MergeVerdict.Stay;
+        return isPeerServing && LeadsOtherCache(ours.Table, theirs, peer) ? JudgeOtherCache(ours, theirs, peer) : MergeDecision.Stay;
     }
 
     /// <summary>Whether the peer is the oldest member of a cache that shares no member with ours.</summary>
@@ -58,15 +58,15 @@ internal static class MergeRule
         theirs.Members[0].Id == peer.Status.MemberId && !theirs.Members.Any(member => ours.Has(member.Id));
 
     /// <summary>Of two serving caches, only the oldest members compare ranks. Weights only grow, so a stale status cannot make both yield.</summary>
-    private static MergeVerdict JudgeOtherCache(LocalCache ours, PartitionTable theirs, Peer peer)
+    private static MergeDecision JudgeOtherCache(LocalCache ours, PartitionTable theirs, Peer peer)
     {
         var mayDecide = ours.HasLease ? ours.Table.Members[0] == ours.Own : ours.IsCutOff;
         var isOutranked = Rank(theirs, peer.Status.Weight).CompareTo(Rank(ours.Table, ours.Weight)) > 0;
         if (!mayDecide || !isOutranked)
         {
-            return MergeVerdict.Stay;
+            return MergeDecision.Stay;
         }
 
-        return ours.HasLease ? MergeVerdict.Yield : MergeVerdict.Expelled;
+        return ours.HasLease ? MergeDecision.Yield : MergeDecision.Expelled;
     }
 }

@@ -44,7 +44,7 @@ internal sealed class Placement
         ImmutableArray<Partition> partitions = [.. table.Partitions.Select((partition, i) => Advance(partition, owners[i], copied))];
 
         var handedOver = stopping & ~WritersOf(partitions);
-        next = next with { NonVoters = MachineVotes.ChooseNonVoters(next, next.All & ~handedOver, MachineOf) };
+        next = next with { NonVoters = MachineVoteLimit.ChooseNonVoters(next, next.All & ~handedOver, MachineOf) };
         var hasSameMembers = handedOver == 0 && next.All == table.All && next.NonVoters == table.NonVoters;
         if (hasSameMembers && partitions.SequenceEqual(table.Partitions))
         {

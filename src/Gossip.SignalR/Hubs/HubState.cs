@@ -94,7 +94,7 @@ internal sealed class HubState
             }
         }
 
-        return late.Count == 0 ? Task.CompletedTask : _backplane.Overflow.AddAsync(sizes.Values.Sum(), late);
+        return late.Count == 0 ? Task.CompletedTask : _backplane.SlowClientBudget.AddAsync(sizes.Values.Sum(), late);
     }
 
     private void OnChanged(Connection connection)

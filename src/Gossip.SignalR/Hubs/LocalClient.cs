@@ -8,7 +8,7 @@ internal sealed class LocalClient(HubConnectionContext context, TimeProvider tim
     /// <summary>A client that is far behind is disconnected if its next message takes longer.</summary>
     public static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>How much of the other nodes' messages may wait for each client. Further messages use the node's <see cref="Overflow"/>.</summary>
+    /// <summary>How much of the other nodes' messages may wait for each client. Further messages use the node's <see cref="SlowClientBudget"/>.</summary>
     private const int MaxWaitingBytes = 1 << 20;
 
     private readonly Lock _gate = new();

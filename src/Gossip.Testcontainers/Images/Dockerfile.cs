@@ -21,7 +21,7 @@ internal sealed class Dockerfile
     /// <param name="baseImage">The base image.</param>
     /// <param name="facts">The project.</param>
     /// <param name="launcher">What starts the project.</param>
-    public Dockerfile(string name, string baseImage, ProjectFacts facts, Launcher launcher)
+    public Dockerfile(string name, string baseImage, ProjectProperties facts, Launcher launcher)
     {
         // Tests put their own files into /app, so the folder moves only for a command that may name it.
         var folder = facts.HasOwnCommand && facts.Property("ContainerWorkingDirectory") is { Length: > 0 } named ? named.TrimEnd('/') : "/app";
@@ -75,7 +75,7 @@ internal sealed class Dockerfile
         }
     }
 
-    private void AddCommand(ProjectFacts facts, string[] program)
+    private void AddCommand(ProjectProperties facts, string[] program)
     {
         string[] application = [.. program, .. facts.Items("ContainerAppCommandArgs")];
         var entrypoint = facts.Items("ContainerEntrypoint");

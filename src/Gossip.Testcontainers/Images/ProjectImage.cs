@@ -39,7 +39,7 @@ internal static class ProjectImage
         return image;
     }
 
-    private static async Task<(string Image, ProjectFacts Facts)> BuildAsync(
+    private static async Task<(string Image, ProjectProperties Facts)> BuildAsync(
         DockerEngine engine, string project, string? baseImage, Launcher launcher, CancellationToken cancellationToken)
     {
         var context = Directory.CreateTempSubdirectory("gossip-image-");
@@ -51,7 +51,7 @@ internal static class ProjectImage
             var dockerfile = new Dockerfile(name, baseImage ?? facts.Property("ContainerBaseImage"), facts, launcher);
             await File.WriteAllTextAsync(Path.Combine(context.FullName, "Dockerfile"), dockerfile.ToString(), cancellationToken).ConfigureAwait(false);
 
-            using var creation = new Creation(cancellationToken);
+            using var creation = new CreationToken(cancellationToken);
             var builder = new ImageFromDockerfileBuilder()
                 .WithName(name)
                 .WithDockerfileDirectory(context.FullName)

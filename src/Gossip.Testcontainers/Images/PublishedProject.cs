@@ -19,7 +19,7 @@ internal enum Launcher
 }
 
 /// <summary>The output of <c>dotnet publish</c>. It serves all clusters of the test process, until the project changes.</summary>
-internal sealed class PublishedProject(FileStream archive, ProjectFacts facts, ProjectSources sources)
+internal sealed class PublishedProject(FileStream archive, ProjectProperties facts, ProjectSources sources)
 {
     /// <summary>The SDK's error for a project with several target frameworks.</summary>
     private const string NoFrameworkChosen = "NETSDK1129";
@@ -34,12 +34,12 @@ internal sealed class PublishedProject(FileStream archive, ProjectFacts facts, P
 
     private FileStream Archive => archive;
 
-    private ProjectFacts Facts => facts;
+    private ProjectProperties Facts => facts;
 
     private ProjectSources Sources => sources;
 
     /// <summary>Puts the project's output into an existing folder.</summary>
-    public static async Task<ProjectFacts> CopyAsync(string project, Launcher launcher, string folder, CancellationToken cancellationToken)
+    public static async Task<ProjectProperties> CopyAsync(string project, Launcher launcher, string folder, CancellationToken cancellationToken)
     {
         await Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
@@ -72,13 +72,14 @@ internal sealed class PublishedProject(FileStream archive, ProjectFacts facts, P
             var answer = Path.Combine(work.FullName, "answer.json");
             string[] arguments =
             [
-                "--output", output, $"-getResultOutputFile:{answer}", .. ProjectFacts.Query, .. TurnedOff.Select(static property => $"-p:{property}=false"),
+                "--output", output, $"-getResultOutputFile:{answer}", .. ProjectProperties.Query, .. TurnedOff.Select(
+                    static property => $"-p:{property}=false"),
                 .. await DescribeAsync(launcher, project, cancellationToken).ConfigureAwait(false),
             ];
             var publish = Sdk.Describe("publish", project, arguments);
             ProjectSources.Record(publish, work);
             await RunPublishAsync(project, publish, cancellationToken).ConfigureAwait(false);
-            var facts = new ProjectFacts(JsonElement.Parse(await File.ReadAllTextAsync(answer, cancellationToken).ConfigureAwait(false)));
+            var facts = new ProjectProperties(JsonElement.Parse(await File.ReadAllTextAsync(answer, cancellationToken).ConfigureAwait(false)));
             var sources = new ProjectSources(work);
             return new PublishedProject(Pack(output), facts, sources);
         }

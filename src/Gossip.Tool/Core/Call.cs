@@ -7,7 +7,7 @@ namespace Gossip.Tool;
 /// <param name="invocation">The context of the process, including the <c>gossip shell</c> session if the verb runs in one.</param>
 /// <param name="ownNodes">The nodes that stop when the verb ends.</param>
 /// <param name="cancellationToken">Cancelled by Ctrl+C.</param>
-internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKeeper ownNodes, CancellationToken cancellationToken) : IAsyncDisposable
+internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeProvider ownNodes, CancellationToken cancellationToken) : IAsyncDisposable
 {
     /// <summary>How often an endless verb looks whether its output still has a reader.</summary>
     private static readonly TimeSpan ReaderCheckPeriod = TimeSpan.FromMilliseconds(100);
@@ -25,10 +25,10 @@ internal sealed class Call(ParseResult parsed, ToolInvocation invocation, NodeKe
     public ToolInvocation Invocation => invocation;
 
     /// <summary>The nodes that all commands of a <c>gossip shell</c> session share. Outside a shell, this is the same as <see cref="OwnNodes"/>.</summary>
-    public NodeKeeper Nodes { get; } = invocation.Shell?.Nodes ?? ownNodes;
+    public NodeProvider Nodes { get; } = invocation.Shell?.Nodes ?? ownNodes;
 
     /// <summary>The nodes that stop when the verb ends.</summary>
-    public NodeKeeper OwnNodes => ownNodes;
+    public NodeProvider OwnNodes => ownNodes;
 
     /// <summary>The timeout of calls to other nodes.</summary>
     public TimeSpan Timeout => GivenTimeout ?? invocation.Shell?.Timeout ?? CommonOptions.DefaultTimeout;

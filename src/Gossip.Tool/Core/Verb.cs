@@ -34,7 +34,7 @@ internal sealed class Verb : Command
         var invocation = (ToolInvocation)parsed.InvocationConfiguration;
         var timeout = parsed.GetValue(CommonOptions.Timeout);
         await using var ownNodes = invocation.Shell?.Nodes.CreateForShellCommand(timeout)
-            ?? new NodeKeeper(invocation.Settings, parsed, parsed.GetValue(CommonOptions.Verbose) ? invocation.Terminal.Error : null, timeout);
+            ?? new NodeProvider(invocation.Settings, parsed, parsed.GetValue(CommonOptions.Verbose) ? invocation.Terminal.Error : null, timeout);
         await using var call = new Call(parsed, invocation, ownNodes, cancellationToken);
         try
         {

@@ -13,20 +13,20 @@ internal static class CordonVerbs
 
     private static Verb Create(string verb, string description, bool isCordoned)
     {
-        var name = ChosenSilo.CreateArgument();
+        var name = CommandTarget.CreateArgument();
         return new Verb(verb, description, call => RunAsync(call, call.Get(name), isCordoned), $"gossip silos {verb} web-3") { name };
     }
 
     private static async Task<int> RunAsync(Call call, string name, bool isCordoned)
     {
-        var silo = await ChosenSilo.FindAsync(call, name);
+        var silo = await CommandTarget.FindAsync(call, name);
         try
         {
-            await silo.Orders.GiveAsync(isCordoned ? OrderKind.Cordon : OrderKind.Uncordon, call.Token);
+            await silo.Orders.GiveAsync(isCordoned ? SiloCommandKind.Cordon : SiloCommandKind.Uncordon, call.Token);
         }
-        catch (SiloOrderException e)
+        catch (SiloCommandException e)
         {
-            throw ChosenSilo.ToToolException(e);
+            throw CommandTarget.ToToolException(e);
         }
 
         await silo.WaitForGossipAsync(state => state is not null == isCordoned, call.Token);

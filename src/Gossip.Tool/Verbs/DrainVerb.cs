@@ -16,7 +16,7 @@ internal static class DrainVerb
 
     public static Command Create()
     {
-        var name = ChosenSilo.CreateArgument();
+        var name = CommandTarget.CreateArgument();
         var limit = CommonOptions.Duration("--time-limit", "Stop the drain after this time, and keep the cordon. Default: none");
         const string Description = "Cordon a silo, and migrate or deactivate its grains. The exit code is 1 if grains stay.";
         return new Verb(
@@ -50,7 +50,7 @@ internal static class DrainVerb
 
     private static async Task<int> DrainAsync(Call call, string name, CancellationToken end)
     {
-        var silo = await ChosenSilo.FindAsync(call, name);
+        var silo = await CommandTarget.FindAsync(call, name);
         if (end.IsCancellationRequested)
         {
             throw new ToolException(ExitCode.Unavailable, $"The time limit expired before the drain of '{name}' began. Raise --time-limit.");
@@ -71,17 +71,17 @@ internal static class DrainVerb
     }
 
     /// <summary>Returns the result, or the last progress if the time limit has ended the drain.</summary>
-    private static async Task<OrderReply> FollowAsync(Call call, ChosenSilo silo, CancellationToken end)
+    private static async Task<SiloCommandReply> FollowAsync(Call call, CommandTarget silo, CancellationToken end)
     {
-        var progress = new OrderReply(IsRunning: true);
+        var progress = new SiloCommandReply(IsRunning: true);
         try
         {
             using var bar = new ProgressBar(call.Terminal, call.Output.IsJson, "grains moved");
             return await silo.Orders.RunAsync(JobKind.Drain, reply => Show(bar, progress = reply), end);
         }
-        catch (SiloOrderException e)
+        catch (SiloCommandException e)
         {
-            throw ChosenSilo.ToToolException(e);
+            throw CommandTarget.ToToolException(e);
         }
         catch (OperationCanceledException) when (call.Token.IsCancellationRequested)
         {
@@ -95,7 +95,7 @@ internal static class DrainVerb
         }
     }
 
-    private static void Show(ProgressBar bar, OrderReply progress)
+    private static void Show(ProgressBar bar, SiloCommandReply progress)
     {
         var gone = progress.Moved + Sum(progress.Deactivated ?? []);
         bar.Show(gone, gone + progress.Waiting);

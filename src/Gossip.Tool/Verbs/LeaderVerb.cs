@@ -71,7 +71,7 @@ internal static class LeaderVerb
     private static async Task<int> LeadAsync(Call call, GossipLocks locks, string name, string[] program, JobRunner runner)
     {
         int? exitCode = null;
-        await using var notice = new WaitNotice(call, locks, name);
+        await using var notice = new LockWaitWarning(call, locks, name);
         try
         {
             await locks.LeadAsync(name, RunTermAsync, cancellationToken: call.Token);

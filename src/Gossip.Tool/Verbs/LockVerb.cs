@@ -64,7 +64,7 @@ internal static class LockVerb
 
     private static async Task<GossipLock?> AcquireAsync(Call call, GossipLocks locks, string name, TimeSpan? wait, LockOptions options)
     {
-        await using var notice = wait <= call.Timeout ? null : new WaitNotice(call, locks, name); // a short wait ends with the same reason
+        await using var notice = wait <= call.Timeout ? null : new LockWaitWarning(call, locks, name); // a short wait ends with the same reason
         return await locks.TryAcquireAsync(name, wait ?? Timeout.InfiniteTimeSpan, options, call.Token);
     }
 

@@ -29,8 +29,8 @@ internal sealed class ConfigureGossipOptions(IConfiguration? configuration, Func
 
     private static void ReadOtherKeys(OptionSection reader, GossipOptions options, IConfiguration configuration)
     {
-        var slips = WrongSeparators.Find(configuration);
-        reader.Failures.AddRange(slips.Select(static slip => $"{WrongSeparators.Describe(slip.Key, slip.Meant)} {UnknownKey.Cure}"));
+        var slips = VariableNameCheck.Find(configuration);
+        reader.Failures.AddRange(slips.Select(static slip => $"{VariableNameCheck.Describe(slip.Key, slip.Meant)} {UnknownKey.Cure}"));
         GossipConfiguration.WarnOfUnknownListenerKeys(reader);
         if (options.IsOfProvider)
         {

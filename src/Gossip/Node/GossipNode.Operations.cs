@@ -118,7 +118,7 @@ public sealed partial class GossipNode
     {
         var describeHealth = DescribeHostHealth ?? DescribeTableProblemsAsync;
         var health = await describeHealth(cancellationToken).ConfigureAwait(false);
-        var zones = _parts?.SeedMajorityWatch is { } watch ? await watch.DescribeAsync(cancellationToken).ConfigureAwait(false) : null;
+        var zones = _parts?.SeedMajorityMonitor is { } watch ? await watch.DescribeAsync(cancellationToken).ConfigureAwait(false) : null;
         return $"{health} {zones}".Trim();
     }
 

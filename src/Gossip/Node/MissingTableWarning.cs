@@ -4,7 +4,7 @@ using Gossip.Runtime;
 namespace Gossip.Node;
 
 /// <summary>Warns once if a node with an empty data directory finds no table, because only an operator can end that wait.</summary>
-internal sealed class MissingTableWarning(NodeContext node, AgreementHost table) : INodeService, IAsyncDisposable
+internal sealed class MissingTableWarning(NodeContext node, RegisterHost table) : INodeService, IAsyncDisposable
 {
     /// <summary>A node that joins a running cluster has its table well before.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
@@ -20,7 +20,7 @@ internal sealed class MissingTableWarning(NodeContext node, AgreementHost table)
         await Task.Delay(Delay, node.TimeProvider, node.Stopped).ConfigureAwait(false);
         if (await table.GetStatusAsync(node.Stopped).ConfigureAwait(false) is { IsFounded: false } status)
         {
-            AgreementLog.TableMissing(node.Logger, status.Diagnosis);
+            PaxosLog.TableMissing(node.Logger, status.Diagnosis);
         }
     }
 }

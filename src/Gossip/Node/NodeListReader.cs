@@ -45,7 +45,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
 
             if (before.ListingState == ListingState.Listed && _list.ListingState != ListingState.Listed)
             {
-                AgreementLog.Unlisted(node.Logger, node.Endpoint.ToString());
+                PaxosLog.Unlisted(node.Logger, node.Endpoint.ToString());
             }
 
             WarnIfUnusable(time);
@@ -80,7 +80,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
         else if (!_hasWarned && time - _usableAt >= NodeList.MaxLag)
         {
             _hasWarned = true;
-            AgreementLog.ListUnusable(node.Logger, problem);
+            PaxosLog.ListUnusable(node.Logger, problem);
         }
     }
 }

@@ -20,7 +20,7 @@ internal sealed record NodeParts(NodeRuntime Runtime, IReadOnlyList<MetadataEdit
     public TablePresence? TablePresence { get; init; }
 
     /// <summary>Null unless the node may vote, and has a zone.</summary>
-    public SeedMajorityWatch? SeedMajorityWatch { get; init; }
+    public SeedMajorityMonitor? SeedMajorityMonitor { get; init; }
 
     /// <summary>The node's part of the lock store. Null until the node opens it, which it does only on demand.</summary>
     public CoordinationHost? LockStore => Coordination?.Host;

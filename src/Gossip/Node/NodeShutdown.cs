@@ -49,12 +49,12 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
         {
             if (shouldLeave)
             {
-                await (node.JointStop?.BeginAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+                await (node.ClusterShutdownGuard?.BeginAsync() ?? Task.CompletedTask).ConfigureAwait(false);
                 await node.Topics.Handover.RunAsync(Timeout * ClientShare, drain.Token).ConfigureAwait(false);
                 await Runtime.AnnounceLeavingAsync().ConfigureAwait(false);
             }
 
-            node.Messages.Service.RefusesAfterDrain = node.JointStop is { HasBegun: true };
+            node.Messages.Service.RefusesAfterDrain = node.ClusterShutdownGuard is { HasBegun: true };
             var handlers = Task.WhenAll(Runtime.Services.Select(service => service.DrainAsync(drain.Token)));
             await Task.WhenAll(
                 handlers,
@@ -65,7 +65,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
                 using var leavingTimeout = new CancellationTokenSource(Timeout * (1 - DrainShare), Time);
                 using var leaving = CancellationTokenSource.CreateLinkedTokenSource(leavingTimeout.Token, stopTimeout.Token, cancellationToken);
                 await CloseLeaseAsync(leaving.Token).ConfigureAwait(false);
-                if (node.JointStop is { HasBegun: true } stop)
+                if (node.ClusterShutdownGuard is { HasBegun: true } stop)
                 {
                     await LeaveWithOthersAsync(stop, drain.Token, cancellationToken).ConfigureAwait(false);
                 }
@@ -89,7 +89,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
         }
     }
 
-    private async Task LeaveWithOthersAsync(JointStop stop, CancellationToken deadline, CancellationToken cancellationToken)
+    private async Task LeaveWithOthersAsync(ClusterShutdownGuard stop, CancellationToken deadline, CancellationToken cancellationToken)
     {
         await stop.FinishAsync(cancellationToken).ConfigureAwait(false);
         if (FindOwnVotes().Any())
@@ -127,8 +127,8 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
 
     private async Task HandOverInTurnAsync(CancellationToken deadline)
     {
-        var turn = NodeSetup.StopsInOrder(node.Options) ? StopOrder.WaitForTurnAsync(node.Context, Timeout, deadline) : Task.FromResult(true);
-        if (node.JointStop is { HasBegun: true } stop && FindOwnVotes().Any())
+        var turn = NodeSetup.StopsInOrder(node.Options) ? OrderedShutdown.WaitForTurnAsync(node.Context, Timeout, deadline) : Task.FromResult(true);
+        if (node.ClusterShutdownGuard is { HasBegun: true } stop && FindOwnVotes().Any())
         {
             await stop.WaitForSignalsAsync(Timeout, deadline).ConfigureAwait(false);
         }

@@ -25,7 +25,7 @@ internal sealed class VacantAddressFinder(PortCheck check)
     private ImmutableHashSet<NodeEndpoint> _vacant = [];
 
     public static async Task ConnectAsync(IPEndPoint port, CancellationToken cancellationToken) =>
-        (await QuickRefusal.ConnectAsync([port.Address], port.Port, cancellationToken).ConfigureAwait(false)).Dispose();
+        (await FailFastConnect.ConnectAsync([port.Address], port.Port, cancellationToken).ConfigureAwait(false)).Dispose();
 
     /// <summary>Checks each address once. If an address has not refused by the deadline, its time of continuous refusal starts again from zero.</summary>
     public async Task<ImmutableHashSet<NodeEndpoint>> FindAsync(TimeSpan now, NodeList list, ClusterView view, CancellationToken deadline)

@@ -3,7 +3,8 @@ using Gossip;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Ties the gossip node to the lifetime of an Orleans client. Orleans begins that lifecycle when the client has connected to a gateway.</summary>
-internal sealed class ClientNode(GossipNode node, NodeStop stop, TableMode table, ClientMembership membership, AddressWatch addresses, GatewayWatch gateways)
+internal sealed class ClientNode(
+    GossipNode node, NodeStop stop, TableMode table, ClientMembership membership, AddressMonitor addresses, GatewayMonitor gateways)
     : ILifecycleParticipant<IClusterClientLifecycle>, ILifecycleObserver, IDisposable
 {
     private readonly NodeStart _start = new(node, () => node.StartAsync());

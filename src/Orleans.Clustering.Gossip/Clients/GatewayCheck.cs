@@ -5,7 +5,7 @@ using Gossip.Silos;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Explains a client's start that would fail, because the silos answer at other addresses than they advertise.</summary>
-internal sealed class GatewayCheck(GossipNode node, AddressWatch watch)
+internal sealed class GatewayCheck(GossipNode node, AddressMonitor watch)
 {
     private volatile bool _hasPassed;
     private string? _reported;

@@ -30,8 +30,8 @@ public static class GossipClientBuilderExtensions
         services.AddGossipNode(
             static (provider, cancellationToken) => provider.GetRequiredService<ClientNode>().StartAsync(cancellationToken),
             static (provider, cancellationToken) => provider.GetRequiredService<GossipNode>().StopAsync(cancellationToken));
-        services.AddSingleton<ClientNode>().AddSingleton<ClientStartup>().AddSingleton<ClientMembership>().AddSingleton<MembershipCopies>();
-        services.AddSingleton<GatewayWatch>();
+        services.AddSingleton<ClientNode>().AddSingleton<ClientStartup>().AddSingleton<ClientMembership>().AddSingleton<MembershipFetcher>();
+        services.AddSingleton<GatewayMonitor>();
         services.Insert(0, Default<TypeManagementOptions>(ShortenTypeMapRefreshInterval));
         services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(static provider => provider.GetRequiredService<ClientNode>());
         services.AddOptions<GossipClusteringOptions>().PostConfigure<IEnumerable<GossipApplicationPart>, TableMode>(ChooseRole);

@@ -36,11 +36,11 @@ public static class GossipPlacementSiloBuilderExtensions
         services.AddSingleton<StateInspector>().AddSingleton<SiloManifests>();
         ShapePublisher.Register(services);
         AddressCaches.Register(services);
-        services.AddSingleton(static provider => new MovePace(RequireRate(provider), TimeProvider.System));
-        services.AddSingleton(Create<Destinations>).AddSingleton<MovePlanner>().AddSingleton(Create<AddressRecall>).AddSingleton(Create<GrainMover>);
+        services.AddSingleton(static provider => new MoveRateLimiter(RequireRate(provider), TimeProvider.System));
+        services.AddSingleton(Create<Destinations>).AddSingleton<MovePlanner>().AddSingleton(Create<AddressCacheInvalidator>).AddSingleton(Create<GrainMover>);
         services.AddSingleton(Create<StoppingSilos>).AddSingleton<DrainOnStop>().AddSingleton<CancelledStop>().AddSingleton<RepartitionerPause>();
-        services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloOrderDesk>();
-        services.AddParticipant<StrayGrains>().AddParticipant<RebalancerPause>().AddParticipant<SiloStop>();
+        services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloCommandHandler>();
+        services.AddParticipant<StrayGrainMover>().AddParticipant<RebalancerPause>().AddParticipant<SiloStop>();
         services.AddHostedService(static provider => provider.GetRequiredService<SiloStop>());
         return builder;
     }
@@ -50,7 +50,7 @@ public static class GossipPlacementSiloBuilderExtensions
     {
         services.AddSingleton<LocalGrains>();
         services.AddSingleton<IActivationWorkingSetObserver>(static provider => provider.GetRequiredService<LocalGrains>());
-        NotingStateFactory.Register(services);
+        TrackingStateFactory.Register(services);
 
         // As the first filter, it also sees a call that waits in another one.
         services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter, CallCounter>());

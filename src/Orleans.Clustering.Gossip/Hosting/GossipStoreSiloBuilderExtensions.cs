@@ -30,7 +30,7 @@ public static class GossipStoreSiloBuilderExtensions
         AddStore(services);
         ReminderChoice.Register(services);
         services.AddSingleton<IReminderTable, GossipReminderTable>(); // the last registration wins, as with Orleans' own providers
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, SiloDirectoryDemand.OfReminders>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, SiloDirectoryValidator.OfReminders>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ReplacedRemindersWarning>());
         return builder;
     }
@@ -49,7 +49,7 @@ public static class GossipStoreSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         AddStore(builder.Services);
-        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, SiloDirectoryDemand.OfGrainStorage>());
+        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, SiloDirectoryValidator.OfGrainStorage>());
         builder.Services.AddGrainStorage(name, static (services, storage) => ActivatorUtilities.CreateInstance<GossipGrainStorage>(services, storage));
         ProviderSection.GrainStorage(name).Use<GossipGrainStorageOptions>(
             builder.Services, builder.Configuration, name, GossipGrainStorageProviderBuilder.Bind);

@@ -15,7 +15,7 @@ namespace Orleans.Clustering.Gossip;
 internal static class HostNode
 {
     /// <summary>Orleans.Gossip calls this by its name. <c>UseOrleans</c> and the seeds may come later, so nothing is decided yet.</summary>
-    public static void Offer(IHostApplicationBuilder builder) => HostBuilding.RunLast(builder, GiveToSilo);
+    public static void Offer(IHostApplicationBuilder builder) => HostBuildHook.RunLast(builder, GiveToSilo);
 
     private static void GiveToSilo(HostBuilderContext host, IServiceCollection services)
     {

@@ -12,13 +12,13 @@ namespace Orleans.Clustering.Gossip;
 public sealed class GossipSilos
 {
     private readonly GossipNode _node;
-    private readonly SiloOperator _operator;
+    private readonly SiloAdminClient _operator;
     private volatile Index? _index;
 
     internal GossipSilos(GossipNode node, IServiceProvider services)
     {
         _node = node;
-        _operator = new SiloOperator(node, services);
+        _operator = new SiloAdminClient(node, services);
     }
 
     /// <summary>The cordoned silos. Do not change the set.</summary>

@@ -46,7 +46,7 @@ internal sealed class OrleansMessageHost(RequestContextHeader contextHeader, Cal
     /// <summary>Lets the messages that have waited, and all later ones, reach their handlers.</summary>
     public void Open(GossipNode node)
     {
-        CarriedHops.Register();
+        HopCountContext.Register();
         _opened.TrySetResult(node);
     }
 
@@ -93,7 +93,7 @@ internal sealed class OrleansMessageHost(RequestContextHeader contextHeader, Cal
                 contextHeader.Restore(context);
             }
 
-            CarriedHops.Enter(running);
+            HopCountContext.Enter(running);
             return await handler(context, cancellationToken).ConfigureAwait(false);
         }
         finally

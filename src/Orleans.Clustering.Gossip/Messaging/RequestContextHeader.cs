@@ -24,7 +24,7 @@ internal sealed class RequestContextHeader(OrleansCodec codec)
     public KeyValuePair<string, string>? Capture()
     {
         var entries = RequestContext.Entries;
-        if (!entries.Any(static entry => entry.Key != CarriedHops.Key)) // a message has its own field for the hops
+        if (!entries.Any(static entry => entry.Key != HopCountContext.Key)) // a message has its own field for the hops
         {
             return null;
         }
@@ -32,7 +32,7 @@ internal sealed class RequestContextHeader(OrleansCodec codec)
         try
         {
             var values = new Dictionary<string, object>(entries, comparer: null);
-            values.Remove(CarriedHops.Key);
+            values.Remove(HopCountContext.Key);
             return new(IMessageHost.ContextKey, Convert.ToBase64String(MessagePayload.From(values, codec).Encoded.Span));
         }
         catch (PayloadException e)

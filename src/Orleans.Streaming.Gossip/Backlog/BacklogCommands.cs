@@ -75,11 +75,11 @@ internal sealed class BacklogCommands(string provider, DeliveryHost host, Serial
         reply.Events = [.. events.Take(request.Limit).TakeWhile(each => (bytes += each.Value?.GetRawText().Length ?? 0) <= MaxShownBytes)];
         return reply;
 
-        static IEnumerable<OwedBatch> ListBatches(WaitingQueue waiting) =>
-            waiting.Queue?.Batches ?? waiting.Stream.Unaddressed.Select(static batch => new OwedBatch(batch));
+        static IEnumerable<UndeliveredBatch> ListBatches(WaitingQueue waiting) =>
+            waiting.Queue?.Batches ?? waiting.Stream.Unaddressed.Select(static batch => new UndeliveredBatch(batch));
     }
 
-    private IEnumerable<BacklogEvent> ListEvents(PendingBatch batch, List<(OwedBatch Owed, Subscriber? Subscriber)> waiting)
+    private IEnumerable<BacklogEvent> ListEvents(PendingBatch batch, List<(UndeliveredBatch Owed, Subscriber? Subscriber)> waiting)
     {
         var (values, error) = Try(() => batch.Stored.ReadEvents(serializer));
         for (var index = waiting.Min(static each => each.Owed.Skipped); index < batch.Stored.Count; index++)

@@ -72,7 +72,7 @@ internal static class BacklogReport
 }
 
 /// <summary>What has waited at one moment for a subscriber of a stream, or without a <paramref name="Queue"/> for the list of its subscribers.</summary>
-internal sealed record WaitingQueue(StreamState Stream, SubscriberQueue? Queue, OwedBatch First, long Events, long Bytes, Exception? Error)
+internal sealed record WaitingQueue(StreamState Stream, SubscriberQueue? Queue, UndeliveredBatch First, long Events, long Bytes, Exception? Error)
 {
     /// <summary>Enough for the cause. A reply has up to 2000 of them.</summary>
     private const int MaxErrorLength = 400;

@@ -108,7 +108,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         return _membership.CurrentSnapshot.GetSiloStatus(silo) is SiloStatus.Dead or SiloStatus.None;
     }
 
-    private EventBatch ToEventBatch(OwedBatch owed) =>
+    private EventBatch ToEventBatch(UndeliveredBatch owed) =>
         new(owed.Batch.Stored, new EventSequenceTokenV2(owed.Batch.Entry.Place, owed.Batch.Index), owed.Skipped, _serializer);
 
     /// <summary>A node of 0.14 lacks it, and we do not know the release of a client. Clients have an observer for each subscription anyway.</summary>

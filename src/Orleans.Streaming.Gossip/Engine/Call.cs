@@ -40,7 +40,7 @@ internal sealed class Delivery(SubscriberQueue queue) : Call
     public override GrainId Target => queue.Subscriber.Grain;
 
     /// <summary>The batches of the attempt. A repetition has the same, so that a consumer which is still busy with them can recognise it.</summary>
-    public OwedBatch[] Batches { get; set; } = [];
+    public UndeliveredBatch[] Batches { get; set; } = [];
 
     /// <summary>False once the subscriber has left, or an operator has removed the batches.</summary>
     public bool IsCurrent => queue.Delivery == this;

@@ -206,7 +206,7 @@ internal sealed class DeliveryEngine
 
             count++;
             var queue = CollectionsMarshal.GetValueRefOrAddDefault(stream.Queues, subscriber, out _) ??= new SubscriberQueue(stream, subscriber);
-            queue.Add(new OwedBatch(batch, skipped));
+            queue.Add(new UndeliveredBatch(batch, skipped));
             if (queue.HasFailed)
             {
                 PendingEntries.OnStuck(now, batch);

@@ -83,7 +83,7 @@ internal sealed class PendingBatch(PendingEntry entry, StoredBatch stored, int i
 /// <summary>A batch that waits for a subscriber.</summary>
 /// <param name="Batch">The batch.</param>
 /// <param name="Skipped">The number of its first events that an operator has removed for that subscriber.</param>
-internal readonly record struct OwedBatch(PendingBatch Batch, int Skipped = 0)
+internal readonly record struct UndeliveredBatch(PendingBatch Batch, int Skipped = 0)
 {
     public int Events => Batch.Stored.Count - Skipped;
 

@@ -3,15 +3,15 @@ namespace Orleans.Streaming.Gossip;
 /// <summary>The batches of one stream that one subscriber has not confirmed, in order.</summary>
 internal sealed class SubscriberQueue(StreamState stream, Subscriber subscriber)
 {
-    private readonly LinkedList<OwedBatch> _batches = [];
+    private readonly LinkedList<UndeliveredBatch> _batches = [];
 
     public StreamState Stream => stream;
 
     public Subscriber Subscriber => subscriber;
 
-    public IReadOnlyCollection<OwedBatch> Batches => _batches;
+    public IReadOnlyCollection<UndeliveredBatch> Batches => _batches;
 
-    public OwedBatch First => _batches.First!.Value;
+    public UndeliveredBatch First => _batches.First!.Value;
 
     public long Events { get; private set; }
 
@@ -25,14 +25,14 @@ internal sealed class SubscriberQueue(StreamState stream, Subscriber subscriber)
 
     public bool HasFailed { get; set; }
 
-    public void Add(OwedBatch owed)
+    public void Add(UndeliveredBatch owed)
     {
         _batches.AddLast(owed);
         Events += owed.Events;
         Bytes += owed.Batch.Stored.Size;
     }
 
-    public OwedBatch RemoveFirst() => Remove(_batches.First!);
+    public UndeliveredBatch RemoveFirst() => Remove(_batches.First!);
 
     /// <summary>Removes the first event of a first batch that has more.</summary>
     public void SkipOne()
@@ -55,7 +55,7 @@ internal sealed class SubscriberQueue(StreamState stream, Subscriber subscriber)
         }
     }
 
-    private OwedBatch Remove(LinkedListNode<OwedBatch> node)
+    private UndeliveredBatch Remove(LinkedListNode<UndeliveredBatch> node)
     {
         _batches.Remove(node);
         Events -= node.Value.Events;

@@ -77,4 +77,4 @@ internal sealed class StreamProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection) => builder.AddGossipStreams(name!);
 }
 
-internal sealed class StreamDirectoryDemand(IOptions<GossipClusteringOptions> clustering) : SiloDirectoryDemand(clustering, "the events of streams");
+internal sealed class StreamDirectoryValidator(IOptions<GossipClusteringOptions> clustering) : SiloDirectoryValidator(clustering, "the events of streams");

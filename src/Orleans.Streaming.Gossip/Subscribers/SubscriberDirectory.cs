@@ -38,7 +38,7 @@ internal sealed class SubscriberDirectory
                 ?? services.GetKeyedService<IGrainStorage>(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME);
             OwnStorage = storage as GossipGrainStorage;
             _rows = OwnStorage is null ? null : new SubscriptionRows(OwnStorage, _orleans);
-            IdleGrains = OwnStorage is null ? new IdleRendezvous(PubSub) : null;
+            IdleGrains = OwnStorage is null ? new RendezvousDeactivator(PubSub) : null;
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class SubscriberDirectory
     public GossipGrainStorage? OwnStorage { get; }
 
     /// <summary>Set if another storage has them. A read of that may be slow or cost money, so Orleans' grain answers from its memory.</summary>
-    public IdleRendezvous? IdleGrains { get; }
+    public RendezvousDeactivator? IdleGrains { get; }
 
     /// <summary>Lists all that subscribed before the call, and the classes that were known at a version of the store. Throws if it cannot.</summary>
     public async Task<HashSet<Subscriber>> FindAsync(StreamId stream, long version)

@@ -40,6 +40,6 @@ public sealed partial class ClockTests
     [GeneratedRegex(@"\.GetInstant\(|([tT]ime|TimeProvider|System)\.Since\(", RegexOptions.ExplicitCapture)]
     private static partial Regex NodeTime();
 
-    [GeneratedRegex(@"\b(PumpClock|Moment|AgreementPump|[pP]ump\.(Now|Clock)|[nN]ow\.Time)\b", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"\b(PumpClock|Moment|PaxosPump|[pP]ump\.(Now|Clock)|[nN]ow\.Time)\b", RegexOptions.ExplicitCapture)]
     private static partial Regex PumpTime();
 }

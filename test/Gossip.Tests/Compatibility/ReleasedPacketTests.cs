@@ -44,7 +44,7 @@ public sealed class ReleasedPacketTests
                 .Except(
                     [
                         MessageKind.None, MessageKind.Event, MessageKind.Lane, MessageKind.Skipped,
-                        MessageKind.Datagram, MessageKind.TableMark, MessageKind.TableCall, MessageKind.ContactSuspicion,
+                        MessageKind.Datagram, MessageKind.TableIdTag, MessageKind.TableAnnouncement, MessageKind.ContactSuspicion,
                     ])
                 .Where(kind => kind <= LastReleased)
                 .Order(),
@@ -75,17 +75,17 @@ public sealed class ReleasedPacketTests
     [Fact]
     public void Released_acceptor_messages_and_records_read_like_current_ones()
     {
-        var format = new AgreementFormat(Values);
+        var format = new PaxosFormat(Values);
         Compare(
-            AgreementFormatTests.AllRequests().Where(request => request is not RemoveVoter).Select(AgreementFormat.Encode),
+            PaxosFormatTests.AllRequests().Where(request => request is not RemoveVoter).Select(PaxosFormat.Encode),
             "AllRequests",
-            bytes => format.TryRead(bytes, out AcceptorRequest request) ? AgreementFormat.Encode(request) : []);
+            bytes => format.TryRead(bytes, out AcceptorRequest request) ? PaxosFormat.Encode(request) : []);
         Compare(
-            AgreementFormatTests.AllReplies().Select(AgreementFormat.Encode),
+            PaxosFormatTests.AllReplies().Select(PaxosFormat.Encode),
             "AllReplies",
-            bytes => format.TryRead(bytes, out AcceptorReply reply) ? AgreementFormat.Encode(reply) : []);
+            bytes => format.TryRead(bytes, out AcceptorReply reply) ? PaxosFormat.Encode(reply) : []);
         Compare(
-            AgreementFormatTests.AllRecords().Select(RecordFormat.Encode),
+            PaxosFormatTests.AllRecords().Select(RecordFormat.Encode),
             "AllRecords",
             bytes => new RecordFormat(Values).TryRead(bytes, out var record) ? RecordFormat.Encode(record) : []);
     }
@@ -138,7 +138,7 @@ public sealed class ReleasedPacketTests
                 Assert.True(StreamFrame.TryRead(body, out var stream));
                 return string.Create(CultureInfo.InvariantCulture, $"{stream.Key} {stream.Offset} {stream.Ending} {Convert.ToHexString(stream.Payload)}");
             default:
-                Assert.True(AgreementPacket.TryRead(packet, out _, out var life, out var inner, out _));
+                Assert.True(PaxosPacket.TryRead(packet, out _, out var life, out var inner, out _));
                 return string.Create(CultureInfo.InvariantCulture, $"{life} {Convert.ToHexString(inner)}");
         }
     }

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Gossip.Tests.Hostile;
 
-/// <summary>Fuzzes the agreement parsers that <see cref="AgreementFormatTests"/> does not cover.</summary>
+/// <summary>Fuzzes the agreement parsers that <see cref="PaxosFormatTests"/> does not cover.</summary>
 [Long(IsPatient = true, IsSampled = true)]
 public sealed class AgreementParserFuzzTests
 {
@@ -15,27 +15,27 @@ public sealed class AgreementParserFuzzTests
     private const int NoticeBound = 16 * 1024;
     private const int Factor = 64;
 
-    private static readonly AgreementNotice Notice = new()
+    private static readonly PaxosAnnouncement Notice = new()
     {
         ReplicaId = Guid.AllBitsSet,
         IsDurable = true,
         OffersVote = true,
         Zone = "east",
-        BootstrapList = AgreementCluster.Incarnation,
+        BootstrapList = PaxosCluster.Incarnation,
         BootstrapIndex = 2,
-        HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.AllBitsSet, 3),
-        Configuration = Configuration.Of(4, [AgreementCluster.Id(1), AgreementCluster.Id(2), AgreementCluster.Id(3)]),
+        HistoryId = new HistoryId(PaxosCluster.Incarnation, Guid.AllBitsSet, 3),
+        Configuration = Configuration.Of(4, [PaxosCluster.Id(1), PaxosCluster.Id(2), PaxosCluster.Id(3)]),
         Expect = 3,
         LostStorageEpoch = 4,
         OpenCount = 5,
         Generation = 6,
-        ReplicaObservations = [new ReplicaObservation(Guid.AllBitsSet, 7, 8), new ReplicaObservation(AgreementCluster.Incarnation, 9, 10, IsDuplicated: true)],
+        ReplicaObservations = [new ReplicaObservation(Guid.AllBitsSet, 7, 8), new ReplicaObservation(PaxosCluster.Incarnation, 9, 10, IsDuplicated: true)],
     };
 
     [Fact]
     public void Notice_round_trips()
     {
-        var read = AgreementNotice.Read(Notice.Encode())!;
+        var read = PaxosAnnouncement.Read(Notice.Encode())!;
         Assert.Equal(Notice.Encode(), read.Encode());
         Assert.Equal((5L, 6UL), (read.OpenCount, read.Generation));
         Assert.Equal(Notice.ReplicaObservations, read.ReplicaObservations);
@@ -43,9 +43,9 @@ public sealed class AgreementParserFuzzTests
 
     [Fact]
     public void Notice_parser_reads_or_refuses_any_bytes() =>
-        Fuzz.Run("notice", [Notice.Encode(), new AgreementNotice { ReplicaId = Guid.AllBitsSet }.Encode()], NoticeBound, Factor, static input =>
+        Fuzz.Run("notice", [Notice.Encode(), new PaxosAnnouncement { ReplicaId = Guid.AllBitsSet }.Encode()], NoticeBound, Factor, static input =>
         {
-            if (AgreementNotice.Read(input) is { } notice)
+            if (PaxosAnnouncement.Read(input) is { } notice)
             {
                 Assert.True(
                     notice is { OpenCount: >= 0, LostStorageEpoch: >= 0, BootstrapIndex: >= -1, ReplicaObservations.Length: <= Configuration.MaxAcceptors });
@@ -55,7 +55,7 @@ public sealed class AgreementParserFuzzTests
 
     [Fact]
     public void Turn_parser_reads_or_refuses_any_bytes() =>
-        Fuzz.Run("turn", [new TurnMessage(TurnStep.Request, new Turn(AgreementCluster.Life(3), 4)).Encode()], 0, 0, static input =>
+        Fuzz.Run("turn", [new TurnMessage(TurnStep.Request, new Turn(PaxosCluster.Life(3), 4)).Encode()], 0, 0, static input =>
         {
             if (TurnMessage.TryRead(input, out var message))
             {
@@ -67,20 +67,20 @@ public sealed class AgreementParserFuzzTests
     public void Packet_parser_reads_or_refuses_any_bytes()
     {
         var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, GoldenPackets.Cluster, GoldenPackets.A);
-        var golden = AgreementPacket.Write(header, MessageKind.Proposal, 7, new byte[40], new byte[3], new byte[5]);
-        Assert.Equal([3, 5], AgreementPacket.ReadFurther(golden, static further => further.ToArray())!.Select(static further => further.Length));
+        var golden = PaxosPacket.Write(header, MessageKind.Proposal, 7, new byte[40], new byte[3], new byte[5]);
+        Assert.Equal([3, 5], PaxosPacket.ReadFurther(golden, static further => further.ToArray())!.Select(static further => further.Length));
         Fuzz.Run("agreement packet", [golden], 0, 0, static input =>
         {
-            if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out var body, out _))
+            if (PacketHeader.TryRead(input, out _) && PaxosPacket.TryRead(input, out _, out _, out var body, out _))
             {
                 Assert.True(body.Length <= input.Length);
             }
         });
         Fuzz.Run("further messages", [golden], 256, 32, static input =>
         {
-            if (PacketHeader.TryRead(input, out _) && AgreementPacket.TryRead(input, out _, out _, out _, out _))
+            if (PacketHeader.TryRead(input, out _) && PaxosPacket.TryRead(input, out _, out _, out _, out _))
             {
-                Assert.True((AgreementPacket.ReadFurther(input, static _ => "")?.Count ?? 0) < input.Length);
+                Assert.True((PaxosPacket.ReadFurther(input, static _ => "")?.Count ?? 0) < input.Length);
             }
         });
     }

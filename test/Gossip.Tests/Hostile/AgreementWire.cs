@@ -9,25 +9,25 @@ using Gossip.Wire;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>
-/// A scenario of four nodes of <see cref="AgreementEngines"/> that exchange encoded packets: they bootstrap a table, change it, read it and change its voters.
+/// A scenario of four nodes of <see cref="PaxosEngines"/> that exchange encoded packets: they bootstrap a table, change it, read it and change its voters.
 /// A test can intercept each packet and each notice. A packet takes one step.
 /// </summary>
 internal sealed class AgreementWire
 {
     private const int Founders = 3;
     private const int Nodes = 4;
-    private static readonly TimeSpan Period = 10 * AgreementEngines.Step;
-    private static readonly TimeSpan Timeout = 1500 * AgreementEngines.Step;
+    private static readonly TimeSpan Period = 10 * PaxosEngines.Step;
+    private static readonly TimeSpan Timeout = 1500 * PaxosEngines.Step;
 
-    private readonly AgreementEngines _cluster;
-    private readonly AgreementLinks[] _links = new AgreementLinks[Nodes];
-    private readonly AgreementNotice?[] _told = new AgreementNotice?[Nodes];
+    private readonly PaxosEngines _cluster;
+    private readonly PaxosTransport[] _links = new PaxosTransport[Nodes];
+    private readonly PaxosAnnouncement?[] _told = new PaxosAnnouncement?[Nodes];
     private readonly Queue<ulong>[] _turns = [.. Enumerable.Range(0, Nodes).Select(_ => new Queue<ulong>())];
     private Ticket _ticket;
 
     public AgreementWire(ulong seed)
     {
-        _cluster = new AgreementEngines(seed)
+        _cluster = new PaxosEngines(seed)
         {
             Jitter = TimeSpan.Zero,
             Intercept = SendAsPackets,
@@ -40,7 +40,7 @@ internal sealed class AgreementWire
         for (var index = 0; index < Nodes; index++)
         {
             _cluster.Start(index, index < Founders ? BootstrapSetup.Listed(Founders) : BootstrapPlan.Never, isDurable: index < Founders);
-            _links[index] = new AgreementLinks(new StubContext(), _cluster[index].Setup.Self, TableFormat.Instance, NodeTable.Role); // it only reads
+            _links[index] = new PaxosTransport(new StubContext(), _cluster[index].Setup.Self, TableFormat.Instance, NodeTable.Role); // it only reads
         }
     }
 
@@ -95,9 +95,9 @@ internal sealed class AgreementWire
     /// <summary>Delivers a notice that another node sends by gossip. False when it cannot be read.</summary>
     public bool Tell(int to, int from, ReadOnlySpan<byte> notice)
     {
-        var read = AgreementNotice.Read(notice);
+        var read = PaxosAnnouncement.Read(notice);
         var (node, sender) = (_cluster[to], _cluster[from].Setup);
-        node.Heard[from] = new AgreementPeer(sender.Self.Id, sender.Address, PeerPresence.Present, read);
+        node.Heard[from] = new PaxosPeer(sender.Self.Id, sender.Address, PeerPresence.Present, read);
         node.Engine.OnPeers(Now, node.Heard.Values);
         node.Drain();
         return read is not null;
@@ -106,7 +106,7 @@ internal sealed class AgreementWire
     /// <summary>Runs all nodes for some milliseconds with random calls.</summary>
     public void Run(int step)
     {
-        _cluster.Run(AgreementEngines.Step);
+        _cluster.Run(PaxosEngines.Step);
         foreach (var node in _cluster.Members.Values)
         {
             Gossip(node);
@@ -171,9 +171,9 @@ internal sealed class AgreementWire
         var (outbox, self) = (node.Outbox, node.Setup.Self);
         (NodeId To, MessageKind Kind, ulong Life, byte[] Body)[] said =
         [
-            .. outbox.Requests.Select(item => (item.To, MessageKind.AcceptorRequest, self.Generation, AgreementFormat.Encode(item.Request))),
+            .. outbox.Requests.Select(item => (item.To, MessageKind.AcceptorRequest, self.Generation, PaxosFormat.Encode(item.Request))),
             .. outbox.Replies.Where(item => item.Reply is not null)
-                .Select(item => (item.To.Id, MessageKind.AcceptorReply, item.To.Generation, AgreementFormat.Encode(item.Reply!))),
+                .Select(item => (item.To.Id, MessageKind.AcceptorReply, item.To.Generation, PaxosFormat.Encode(item.Reply!))),
             .. outbox.Proposals.Select(item => (item.To, MessageKind.Proposal, self.Generation, ProposalFormat.Encode(item.Proposal))),
             .. outbox.Answers.Select(item => (item.Id.Session.Id, MessageKind.ProposalAnswer, item.Id.Session.Generation, ProposalFormat.Encode(item))),
             .. outbox.Turns.Select(item => (item.To, MessageKind.Turn, item.Message.Turn.Owner.Generation, item.Message.Encode())),
@@ -184,7 +184,7 @@ internal sealed class AgreementWire
         outbox.Answers.Clear();
         foreach (var (to, kind, life, body) in said)
         {
-            var packet = AgreementPacket.Write(
+            var packet = PaxosPacket.Write(
                 new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, GoldenPackets.Cluster, self), kind, life, body);
             _cluster.Post(node, to, there =>
             {

@@ -39,15 +39,15 @@ public sealed class ForgedReplyTests
     [Fact]
     public void Reader_ignores_a_new_epoch_from_a_node_that_is_no_voter()
     {
-        var cluster = new AgreementCluster(acceptors: 3, seats: 3);
+        var cluster = new PaxosCluster(acceptors: 3, seats: 3);
         var outbox = new ClientOutbox();
-        var client = new RegisterClient(AgreementCluster.Life(8), new ClientTiming(), new Gossip.Primitives.SeededRandom(1), outbox);
+        var client = new RegisterClient(PaxosCluster.Life(8), new ClientTiming(), new Gossip.Primitives.SeededRandom(1), outbox);
         var register = cluster.Opening.GetRegisterId(default);
         client.Follow(Instant.Zero, register, cluster.Opening.Configuration);
         client.Read(Instant.Zero, new Ticket(1), Instant.Never);
-        var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [AgreementCluster.Id(9)]))
+        var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [PaxosCluster.Id(9)]))
         {
-            From = AgreementCluster.Id(9),
+            From = PaxosCluster.Id(9),
             Tag = outbox.Requests[0].Tag,
         };
         client.OnReply(Instant.Zero, moved);
@@ -57,7 +57,7 @@ public sealed class ForgedReplyTests
     }
 
     private void Forge() => _wire.Claims = (to, from, packet) =>
-        from != to && AgreementPacket.TryRead(packet, out var kind, out _, out _, out _) && kind == MessageKind.AcceptorReply ? Stranger : from;
+        from != to && PaxosPacket.TryRead(packet, out var kind, out _, out _, out _) && kind == MessageKind.AcceptorReply ? Stranger : from;
 
     private void Run(int from, int to)
     {

@@ -31,19 +31,19 @@ public sealed class SealMutationTests
         var buffer = new byte[64 * 1024];
         foreach (var packet in golden)
         {
-            Assert.Equal(SealVerdict.Opened, bench.Open(packet)); // from now on each is a replay
+            Assert.Equal(DecryptResult.Opened, bench.Open(packet)); // from now on each is a replay
         }
 
         Fuzz.Run($"seal opener, path {path}", golden, OpeningBound, 0, input =>
         {
             if (PacketHeader.TryRead(input, out var header))
             {
-                Assert.True(bench.Opener.Open(ring, header, input, buffer) != SealVerdict.Opened);
+                Assert.True(bench.Opener.Open(ring, header, input, buffer) != DecryptResult.Opened);
                 Assert.True(bench.Opener.SessionCount == 1);
             }
         });
 
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(Member))));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(Member))));
     }
 
     [Theory]
@@ -169,7 +169,7 @@ public sealed class SealMutationTests
         {
         }
 
-        public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId) => Refusals++;
+        public void OnRefused(in NodeEndpoint from, DecryptResult verdict, byte keyId) => Refusals++;
 
         public void OnRefusedByPeer(in NodeEndpoint from, byte keyId)
         {

@@ -48,7 +48,7 @@ public sealed class RemoteExplanationsTests
     [Fact]
     public void Answer_returns_whole()
     {
-        var read = Explanations.Read(Explanations.Encode(Told), Told with { Evidence = [], Accusers = [], DeclaredDeadBy = null })!;
+        var read = ExplainRequests.Read(ExplainRequests.Encode(Told), Told with { Evidence = [], Accusers = [], DeclaredDeadBy = null })!;
 
         Assert.Equal((Told.Since, Told.DeclaredDeadBy), (read.Since, read.DeclaredDeadBy));
         Assert.Equal(Told.Accusers, read.Accusers);
@@ -58,19 +58,19 @@ public sealed class RemoteExplanationsTests
     [Fact]
     public void Damaged_answer_is_refused_or_read_without_an_exception()
     {
-        var encoded = Explanations.Encode(Told);
+        var encoded = ExplainRequests.Encode(Told);
         for (var i = 0; i < encoded.Length; i++)
         {
             for (var bit = 0; bit < 8; bit++)
             {
                 var damaged = encoded.ToArray();
                 damaged[i] ^= (byte)(1 << bit);
-                _ = Explanations.Read(damaged, Told);
+                _ = ExplainRequests.Read(damaged, Told);
             }
 
-            _ = Explanations.Read(encoded.AsSpan(0, i), Told);
+            _ = ExplainRequests.Read(encoded.AsSpan(0, i), Told);
         }
 
-        Assert.Null(Explanations.Read([.. Enumerable.Repeat(encoded, 100).SelectMany(static bytes => bytes)], Told)); // more than a member keeps
+        Assert.Null(ExplainRequests.Read([.. Enumerable.Repeat(encoded, 100).SelectMany(static bytes => bytes)], Told)); // more than a member keeps
     }
 }

@@ -78,7 +78,7 @@ public sealed class LoopbackAllocationTests
             var identity = new NodeIdentity(options.Self.Id, options.Endpoint, options.ClusterHash, DateTimeOffset.UtcNow);
             var report = new RuntimeReport(new PendingJoins(), identity, options.MaxMembers, TimeProvider.System, NullLogger.Instance);
             _pump.Start();
-            _transport.Start(new PacketSwitch(_pump, _transport, identity, new Feed<ClusterView>(ClusterView.Empty), report, []));
+            _transport.Start(new PacketDispatcher(_pump, _transport, identity, new Feed<ClusterView>(ClusterView.Empty), report, []));
             _ = DoAsync((engine, now) => engine.Start(now, joining: false));
         }
 
@@ -95,7 +95,7 @@ public sealed class LoopbackAllocationTests
             },
             TestContext.Current.CancellationToken);
 
-        public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId) => Assert.Fail($"A packet was refused: {verdict}.");
+        public void OnRefused(in NodeEndpoint from, DecryptResult verdict, byte keyId) => Assert.Fail($"A packet was refused: {verdict}.");
 
         public void OnRefusedByPeer(in NodeEndpoint from, byte keyId)
         {

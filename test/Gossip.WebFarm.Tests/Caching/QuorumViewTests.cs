@@ -23,7 +23,7 @@ public sealed class QuorumViewTests
 
         var rows = RepositoryFile.ReadTable("docs/internals/feature-internals.md", "| Case | Applies if | The side |").ToList();
         Assert.Equal(rows.Select(static row => $"{row[0].Trim('`')} {row[2]}"), found);
-        Assert.Equal(rows.Select(static row => row[0].Trim('`')), Enum.GetNames<QuorumFinding>());
+        Assert.Equal(rows.Select(static row => row[0].Trim('`')), Enum.GetNames<QuorumStatus>());
     }
 
     [Theory]

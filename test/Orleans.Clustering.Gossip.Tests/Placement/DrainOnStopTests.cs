@@ -87,7 +87,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         await first.Deactivated;
         Assert.Equal([1], await _cluster.FindAsync(late));
 
-        await Task.Delay(TimeSpan.FromSeconds(2.5), TimeProvider.System, Token); // two rounds of StrayGrains
+        await Task.Delay(TimeSpan.FromSeconds(2.5), TimeProvider.System, Token); // two rounds of StrayGrainMover
 
         Assert.Single(_cluster.Life.Saves);
     }

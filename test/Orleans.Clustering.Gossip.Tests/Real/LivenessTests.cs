@@ -144,9 +144,9 @@ public sealed class LivenessTests
         });
         var silo = cluster.Test.Silos[0];
 
-        Assert.Equal(PortAnswer.Refusing, await SiloPortCheck.CheckAsync([silo.SiloAddress.Endpoint], DeathRule.ConnectTimeout, Token));
+        Assert.Equal(PortProbeResult.Refusing, await SiloPortCheck.CheckAsync([silo.SiloAddress.Endpoint], DeathRule.ConnectTimeout, Token));
         Assert.Equal(
-            PortAnswer.Mixed,
+            PortProbeResult.Mixed,
             await SiloPortCheck.CheckAsync(
                 SiloPortCheck.EndpointsOf(silo.SiloAddress, cluster.Service<GossipNode>(silo).View.Local),
                 DeathRule.ConnectTimeout,

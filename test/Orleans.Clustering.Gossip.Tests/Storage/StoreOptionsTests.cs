@@ -81,7 +81,7 @@ public sealed class StoreOptionsTests
     public void Reminders_need_a_data_directory_or_an_accepted_loss(string key, string value, bool isValid)
     {
         using var host = Host((Provider, "Gossip"), (Reminders, "Gossip"), (key, value));
-        var validator = host.Services.GetServices<IConfigurationValidator>().OfType<SiloDirectoryDemand>().Single();
+        var validator = host.Services.GetServices<IConfigurationValidator>().OfType<SiloDirectoryValidator>().Single();
         var error = Record.Exception(validator.ValidateConfiguration);
         Assert.Equal(isValid, error is null);
         Assert.True(
@@ -107,7 +107,7 @@ public sealed class StoreOptionsTests
             ("Orleans:Clustering:EncryptionKeys:0", GossipKeys.Generate()),
             (key, value));
 
-        var error = Record.Exception(host.Services.GetServices<IConfigurationValidator>().OfType<SiloDirectoryDemand>().Single().ValidateConfiguration);
+        var error = Record.Exception(host.Services.GetServices<IConfigurationValidator>().OfType<SiloDirectoryValidator>().Single().ValidateConfiguration);
 
         Assert.Equal(isValid, error is null);
         Assert.True(isValid || error!.Message.Contains("Gossip:Table:AcceptLoss", StringComparison.Ordinal));

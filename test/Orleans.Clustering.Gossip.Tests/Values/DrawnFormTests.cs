@@ -25,7 +25,7 @@ public sealed class DrawnFormTests(StateStorage storage) : IClassFixture<StateSt
     private static readonly int FirstSeed = int.Parse(Environment.GetEnvironmentVariable("GOSSIP_FIRST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     private static readonly Regex UsualComparers = new(
-        @"(CollisionResistant\w+|CollisionGuard|\w*EqualityComparer)(`\d)?", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture);
+        @"(CollisionResistant\w+|CollisionSafeComparer|\w*EqualityComparer)(`\d)?", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture);
 
     private readonly ValueNode _silo = ValueNode.Silo();
     private readonly ValueNode _worker = ValueNode.Worker();

@@ -30,7 +30,7 @@ internal sealed class ValueNode
     /// <summary>Gets the bytes that the voters keep.</summary>
     public MessagePayload Store<T>(T value)
     {
-        var entry = (SetEntry)new StoreTransaction(new StoredForms(Types)).Set("key", value).Build().Edits[0];
+        var entry = (SetEntry)new StoreTransaction(new StoreValueEncoder(Types)).Set("key", value).Build().Edits[0];
         return new(entry.Kind, entry.Value);
     }
 

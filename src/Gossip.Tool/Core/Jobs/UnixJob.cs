@@ -22,7 +22,7 @@ internal sealed class UnixJob : Job
 
     /// <summary>An idle process that creates the program's group. The watchdog so knows the group before the program runs.</summary>
     private readonly Watchdog _founder = new();
-    private readonly TerminalStops _stops = new();
+    private readonly SuspendBlocker _stops = new();
     private readonly Func<bool> _mayResume;
     private readonly int _program;
     private bool _hasEnded;
@@ -214,7 +214,7 @@ internal sealed class UnixJob : Job
         {
             // The tool runs in the background. It suspends itself with the program, so that its shell reports the job and `fg` continues both.
             Send(Libc.SigStop);
-            TerminalStops.SuspendTool(signal);
+            SuspendBlocker.SuspendTool(signal);
         }
     }
 }

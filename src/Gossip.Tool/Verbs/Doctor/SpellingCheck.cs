@@ -39,8 +39,8 @@ internal static class SpellingCheck
             && section.GetChildren().Any(static child => OptionNames.IsOption(child.Key)))
         .Select(section => new Finding(Subject, Verdict.Problem, $"The section {Locate(application, section.Path)} has no effect. Did you mean {path}?"));
 
-    private static IEnumerable<Finding> FindWrongSeparators(IConfigurationRoot application) => WrongSeparators.Find(application)
-        .Select(slip => new Finding(Subject, Verdict.Problem, WrongSeparators.Describe(Locate(application, slip.Key), slip.Meant)));
+    private static IEnumerable<Finding> FindWrongSeparators(IConfigurationRoot application) => VariableNameCheck.Find(application)
+        .Select(slip => new Finding(Subject, Verdict.Problem, VariableNameCheck.Describe(Locate(application, slip.Key), slip.Meant)));
 
     private static string Locate(IConfigurationRoot application, string path) =>
         application.Providers.Last(provider => provider.TryGet(path, out _) || provider.GetChildKeys([], path).Any()) is JsonConfigurationProvider file

@@ -34,5 +34,5 @@ internal static class VoterCheck
     }
 
     /// <summary>A member beyond loopback, with what it says about the table.</summary>
-    public sealed record Member(string Name, AgreementNotice? Notice);
+    public sealed record Member(string Name, PaxosAnnouncement? Notice);
 }

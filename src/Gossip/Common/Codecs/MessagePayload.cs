@@ -154,7 +154,7 @@ public readonly struct MessagePayload
         }
 
         using var buffer = PayloadBuffer.Rent();
-        ReadBack.Encode(MessagePackCodec.Default, buffer, value, PayloadContracts.ForUnregistered<T>(), FormOptions.None);
+        ReadBack.Encode(MessagePackCodec.Default, buffer, value, PayloadContracts.ForUnregistered<T>(), EncodingOptions.None);
         return new MessagePayload(PayloadKind.MessagePack, buffer.Written).Copy();
     }
 

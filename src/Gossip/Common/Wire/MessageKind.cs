@@ -35,8 +35,8 @@ internal enum MessageKind
     BroadcastCopy = 16,
 
     // One table for each cluster.
-    TableMark = 17,
-    TableCall = 18,
+    TableIdTag = 17,
+    TableAnnouncement = 18,
 
     // A member's suspicions, for the client that polls it.
     ContactSuspicion = 19,

@@ -35,7 +35,7 @@ internal enum PacketKind : byte
     Lifeline = 6,
 
     /// <summary>The copy of a small <see cref="Agreement"/> packet on a bypass. It is sealed like <see cref="Bypass"/>.</summary>
-    AgreementBypass = 7,
+    PaxosBypass = 7,
 }
 
 /// <summary>
@@ -83,7 +83,7 @@ internal readonly record struct PacketHeader(byte Version, PacketKind Kind, byte
 
     /// <summary>Whether a packet travels on a connection apart, and so can overtake frames that were sealed before it.</summary>
     public static bool Overtakes(ReadOnlySpan<byte> packet) =>
-        packet.Length >= Size && (PacketKind)packet[KindOffset] is PacketKind.Bypass or PacketKind.Lifeline or PacketKind.AgreementBypass;
+        packet.Length >= Size && (PacketKind)packet[KindOffset] is PacketKind.Bypass or PacketKind.Lifeline or PacketKind.PaxosBypass;
 
     public static void WriteKind(Span<byte> packet, PacketKind kind) => packet[KindOffset] = (byte)kind;
 

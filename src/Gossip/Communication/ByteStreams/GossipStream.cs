@@ -280,7 +280,7 @@ public sealed class GossipStream : IGossipStream
 
     private int Write(byte[] packet, in PacketHeader header, in OutgoingStreamFrame frame, in ReadOnlySequence<byte> pending) => frame.Kind switch
     {
-        StreamFrameKind.Answer => StreamPacket.WriteAnswer(packet, header, new(Peer, Key.Number), StreamVerdict.Accepted, _link.Window),
+        StreamFrameKind.Answer => StreamPacket.WriteAnswer(packet, header, new(Peer, Key.Number), StreamOpenResult.Accepted, _link.Window),
         StreamFrameKind.Data => StreamPacket.WriteData(packet, header, Key, frame.Offset, pending.Slice(0, frame.Length)),
         StreamFrameKind.Credit => StreamPacket.WriteFrame(packet, header, MessageKind.StreamCredit, Key, frame.Offset),
         StreamFrameKind.End => StreamPacket.WriteFrame(packet, header, MessageKind.StreamEnd, Key, frame.Offset, frame.Ending),

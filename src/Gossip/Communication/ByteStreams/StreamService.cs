@@ -250,7 +250,7 @@ internal sealed class StreamService : INodeService
 
         if (_quota.TryAdd(sender.Id) is { } limit)
         {
-            Refuse(sender, address.Sequence, (StreamVerdict.Refused, $"{Refusal.Overloaded}: at the target, {limit}"), connection);
+            Refuse(sender, address.Sequence, (StreamOpenResult.Refused, $"{Refusal.Overloaded}: at the target, {limit}"), connection);
             return;
         }
 
@@ -259,7 +259,7 @@ internal sealed class StreamService : INodeService
         if (!handler!.TryBegin(slot))
         {
             _quota.Remove(sender.Id);
-            Refuse(sender, address.Sequence, (StreamVerdict.NoHandler, null), connection);
+            Refuse(sender, address.Sequence, (StreamOpenResult.NoHandler, null), connection);
             return;
         }
 
@@ -272,29 +272,29 @@ internal sealed class StreamService : INodeService
     }
 
     /// <summary>Gets the reason to refuse a stream, or null.</summary>
-    private (StreamVerdict Verdict, string? Reason)? FindRefusal(in StreamOpen open, out StreamHandler? handler)
+    private (StreamOpenResult Verdict, string? Reason)? FindRefusal(in StreamOpen open, out StreamHandler? handler)
     {
         handler = null;
         if (open.Address.Target != _host.Self)
         {
-            return (StreamVerdict.Refused, Refusal.WrongGeneration);
+            return (StreamOpenResult.Refused, Refusal.WrongGeneration);
         }
 
         if (_stopping)
         {
-            return (StreamVerdict.Refused, Refusal.Stopping);
+            return (StreamOpenResult.Refused, Refusal.Stopping);
         }
 
         handler = _handlers.Find(open.Type);
         if (handler is null)
         {
-            return (StreamVerdict.NoHandler, null);
+            return (StreamOpenResult.NoHandler, null);
         }
 
-        return ((StreamCompression)open.Compression).IsKnown() ? null : (StreamVerdict.Refused, Refusal.UnknownCompressionPrefix);
+        return ((StreamCompression)open.Compression).IsKnown() ? null : (StreamOpenResult.Refused, Refusal.UnknownCompressionPrefix);
     }
 
-    private void Refuse(NodeInstance sender, ulong number, (StreamVerdict Verdict, string? Reason) refusal, ITransportConnection connection)
+    private void Refuse(NodeInstance sender, ulong number, (StreamOpenResult Verdict, string? Reason) refusal, ITransportConnection connection)
     {
         Counters.Refused.Add();
         Span<byte> packet = stackalloc byte[MaxRefusalSize];
@@ -312,7 +312,7 @@ internal sealed class StreamService : INodeService
         var number = answer.Address.Sequence;
         if (_opener.Claim(sender, number) is not { } pending)
         {
-            if (answer.Verdict == StreamVerdict.Accepted)
+            if (answer.Verdict == StreamOpenResult.Accepted)
             {
                 ResetAbandonedStream(number, connection);
             }
@@ -320,10 +320,10 @@ internal sealed class StreamService : INodeService
             return;
         }
 
-        if (answer.Verdict != StreamVerdict.Accepted)
+        if (answer.Verdict != StreamOpenResult.Accepted)
         {
             pending.Slot.Release();
-            pending.Done.TrySetException(answer.Verdict == StreamVerdict.NoHandler
+            pending.Done.TrySetException(answer.Verdict == StreamOpenResult.NoHandler
                 ? new NoHandlerException(sender, pending.Parameters.Type, "stream")
                 : new RequestRefusedException(sender, answer.Reason));
             return;

@@ -9,7 +9,7 @@ internal static class ClusterViewExtensions
     /// Gets the routing snapshot for a type of message. The application's messages follow Orleans' membership. Those of libraries, such as the cache, follow
     /// gossip, which detects a failure sooner.
     /// </summary>
-    public static RoutingSnapshot RoutingFor(this SiloRoster silos, int type) =>
+    public static RoutingSnapshot RoutingFor(this SiloDirectory silos, int type) =>
         MessageTypeNumber.IsApplication(type) || type == MessageTypeNumber.Publication ? silos.Routing : silos.ByGossip;
 
     /// <summary>Whether this generation of a node has left, died or been replaced. False for a client, because clients never appear in the view.</summary>

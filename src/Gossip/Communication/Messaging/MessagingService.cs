@@ -39,7 +39,7 @@ internal sealed class MessagingService : INodeService
     private volatile bool _stopping;
     private volatile bool _stopped;
 
-    public MessagingService(INodeContext host, SiloRoster silos, MessageTypeRegistry types, MessagingOptions options, TimeSpan stopTimeout)
+    public MessagingService(INodeContext host, SiloDirectory silos, MessageTypeRegistry types, MessagingOptions options, TimeSpan stopTimeout)
     {
         options.Validate();
         _host = host;
@@ -59,7 +59,7 @@ internal sealed class MessagingService : INodeService
         var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
         var bestEffort = new BestEffortSender(host, _lanes, _numbers, transmitter, compression, Counters, spaceWaiter);
-        Own = new OwnDelivery(host, this);
+        Own = new LocalDelivery(host, this);
         var encoder = new MessageEncoder(host, compression);
         var requests = new RequestSender(host, silos, _lanes, encoder, Own, maxMessageSize);
         Sender = new MessageSender(host, silos, _lanes, compression, encoder, requests, bestEffort, Own, maxMessageSize);
@@ -67,7 +67,7 @@ internal sealed class MessagingService : INodeService
         _parts = new PartStore(maxMessageSize, options.HandlerBytes, host.TimeProvider);
         var describeNode = () => silos.Routing.Describe(host.Self);
         _invocation = new HandlerInvocation(
-            host, Pipeline, Hosted, compression, requests.Parts, maxMessageSize, stopped, new LateRefusals(host, describeNode), Counters, Instruments)
+            host, Pipeline, Hosted, compression, requests.Parts, maxMessageSize, stopped, new DeadlineRefusals(host, describeNode), Counters, Instruments)
         {
             CallsUntilWarning = Limits.RunningUntilWarning,
             Leads = election => Elections?.Leads(election) == true,
@@ -96,11 +96,11 @@ internal sealed class MessagingService : INodeService
 
     public FlowLimits Limits { get; }
 
-    public OwnDelivery Own { get; }
+    public LocalDelivery Own { get; }
 
     public HostedMessages Hosted { get; }
 
-    public SiloRoster Silos { get; }
+    public SiloDirectory Silos { get; }
 
     /// <summary>Set before the node starts.</summary>
     public IElections? Elections { get; set; }
@@ -142,7 +142,7 @@ internal sealed class MessagingService : INodeService
     /// <summary>The connected clients that have exchanged reliable messages or requests with this node.</summary>
     public IEnumerable<NodeId> ClientPeers => _lanes.Peers.Where(id => _host.View.Find(id) is null && _host.Clients.Find(id) is not null);
 
-    /// <summary>Describes each silo that has a <see cref="DeliveryAlarm"/>.</summary>
+    /// <summary>Describes each silo that has a <see cref="DeliveryStallReporter"/>.</summary>
     public IReadOnlyList<string> DeliveryProblems =>
         [.. Silos.Routing.View.Members.Select(member => _lanes.FindPaths(member.Instance)?.Alarm.Problem).OfType<string>()];
 

@@ -73,9 +73,9 @@ internal sealed record BacklogRow(
     public static readonly TimeSpan Overdue = TimeSpan.FromMinutes(1);
 
     public string Describe(DateTimeOffset now) => FormattableString.Invariant(
-        $"The stream '{Provider}/{Namespace}/{Stream}' has waited {(now - Since).TotalSeconds:0} s for {Whom} (events: {Events}). {Error}").TrimEnd();
+        $"The stream '{Provider}/{Namespace}/{Stream}' has waited {(now - Since).TotalSeconds:0} s for {SubscriberText} (events: {Events}). {Error}").TrimEnd();
 
-    private string Whom => Subscriber is null ? "its list of subscribers" : $"the subscriber {Subscriber}";
+    private string SubscriberText => Subscriber is null ? "its list of subscribers" : $"the subscriber {Subscriber}";
 }
 
 /// <summary>The sum of the rows of a namespace.</summary>

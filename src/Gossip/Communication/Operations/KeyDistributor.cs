@@ -57,12 +57,12 @@ internal sealed class KeyDistributor(INodeContext node, MessagingService message
     private MessagePayload HandleRequest(MessageContext context, GossipKeys keys, bool allowsChanges)
     {
         RefusePlaintext(keys);
-        if (!KeyRequest.TryRead(context.Payload.Encoded.Span, out var order, out var obstacle))
+        if (!KeyRequest.TryRead(context.Payload.Encoded.Span, out var order, out var problem))
         {
             throw new AnswerException(Answer.Refused("the key change is malformed"));
         }
 
-        var report = keys.Execute(order, obstacle, allowsChanges, out var refusal);
+        var report = keys.Execute(order, problem, allowsChanges, out var refusal);
         if (order.Action != KeyAction.List)
         {
             var key = RingKey.FormatId(RingKey.IdOf(order.Fingerprint));

@@ -244,7 +244,7 @@ internal sealed class ClientProxies(INodeContext host, MessageSender sender, Loc
         }
     }
 
-    private sealed class Proxy(ClientProxies owner, MessageSender sender, ForwardingPath path) : InterestCopy
+    private sealed class Proxy(ClientProxies owner, MessageSender sender, ForwardingPath path) : InterestReplica
     {
         /// <summary>All subscriptions without a queue group share one consumer, so the client gets each publication once.</summary>
         private readonly ForwardingConsumer _ungroupedConsumer = new(sender, path, group: null);

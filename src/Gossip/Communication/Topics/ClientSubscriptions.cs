@@ -10,7 +10,7 @@ namespace Gossip.Topics;
 /// proxy subscribes on the client's behalf and forwards publications to it. The client renews its subscriptions periodically, and switches to another
 /// member if the proxy fails or stops.
 /// </summary>
-internal sealed class ClientSubscriptions(INodeContext host, MessageSender sender, LocalSubscriptions local, ProxyIntake intake, CancellationToken stopped)
+internal sealed class ClientSubscriptions(INodeContext host, MessageSender sender, LocalSubscriptions local, ProxyReceiver intake, CancellationToken stopped)
 {
     private static readonly TimeSpan RenewPeriod = ClientProxies.Lease / 5;
 

@@ -25,7 +25,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
     private readonly InterestTracker _tracker;
     private readonly InterestAnnouncer _announcer;
     private readonly ClientSubscriptions _clientSubscriptions;
-    private readonly ViewFollower _viewFollower;
+    private readonly ViewChangeWorker _viewChangeWorker;
     private readonly TopicDelivery _delivery;
     private readonly TopicPublisher _publisher;
     private readonly TopicRequestDelivery _requestDelivery;
@@ -45,9 +45,9 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         _announcer = new InterestAnnouncer(_host, messages.Sender, _local, _stopped);
         _delivery = new TopicDelivery(_host, messages, _local, sender => _clientSubscriptions!.IsProxy(sender));
         _clientSubscriptions = new ClientSubscriptions(_host, messages.Sender, _local, _delivery.Forwarded, _stopped);
-        _viewFollower = new ViewFollower(_host, Refresh, _stopped);
+        _viewChangeWorker = new ViewChangeWorker(_host, Refresh, _stopped);
         Exchange = new SubscriptionExchange(_local, _tracker);
-        messages.Silos.Changed += (_, _) => _viewFollower.OnViewChanged();
+        messages.Silos.Changed += (_, _) => _viewChangeWorker.OnViewChanged();
         var stopping = new CancellationTokenSource(); // has no timer, so it needs no disposal
         _stopping = stopping.Token;
         messages.BeforeStop(_ => _host.Guard.CancelAsync(stopping));
@@ -240,7 +240,7 @@ public sealed class GossipTopics : IGossipTopics, INodeService
         return Array.ConvertAll(interests, TopicRequests.Describe);
     }
 
-    void INodeService.OnViewChanged(ClusterView view) => _viewFollower.OnViewChanged();
+    void INodeService.OnViewChanged(ClusterView view) => _viewChangeWorker.OnViewChanged();
 
     /// <summary>Reads a publication or request. <paramref name="type"/> is the number that it must have, or null if the type is not registered.</summary>
     private static T Read<T>(MessageContext context, int? type)

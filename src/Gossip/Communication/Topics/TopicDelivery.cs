@@ -31,14 +31,14 @@ internal sealed class TopicDelivery
         _messages = messages;
         _queue = messages.Queue;
         _local = local;
-        Forwarded = new ProxyIntake(host, isProxy, (in message, in publication, given) => DeliverOrAnswer(message, publication, given), messages.Stopped);
+        Forwarded = new ProxyReceiver(host, isProxy, (in message, in publication, given) => DeliverOrAnswer(message, publication, given), messages.Stopped);
 
         var entry = new HandlerEntry(static (_, _) => default, TopicConsumer.InOrder) { Router = OnMessage };
         messages.Handlers.Add(TopicMessage.Publication, MessageVerb.Message, entry);
     }
 
     /// <summary>Receives the publications that proxies forward, if this node is a client.</summary>
-    public ProxyIntake Forwarded { get; }
+    public ProxyReceiver Forwarded { get; }
 
     /// <summary>Whether a handler of the library, such as that of an inbox, may wait for room. It must take no other handler's slot meanwhile.</summary>
     private bool LetsHandlersWait => _messages.Limits is { LetsMessagesWait: true, HasSlotsPerHandler: true };
@@ -47,7 +47,7 @@ internal sealed class TopicDelivery
     public async Task<Answer> DeliverOwnAsync(Publication publication, SendOptions options, CancellationToken cancellationToken)
     {
         var time = _host.TimeProvider;
-        var answer = options.Delivery == Delivery.Reliable ? new OwnAnswer() : null;
+        var answer = options.Delivery == Delivery.Reliable ? new LocalAnswerPath() : null;
         var arrival = new Arrival(answer is null ? MessageMode.BestEffort : MessageMode.Reliable, options.Timeout, time.GetInstant(), answer)
         {
             MayWait = answer is not null && !options.IsImpatient,

@@ -14,7 +14,7 @@ namespace Gossip.Topics;
 [SuppressMessage("Usage", "MA0100", Justification = "A send has copied the borrowed buffer when it returns its task.")]
 internal sealed class TopicPublisher(
     INodeContext host,
-    SiloRoster silos,
+    SiloDirectory silos,
     MessageSender sender,
     LocalSubscriptions local,
     TopicDelivery delivery,

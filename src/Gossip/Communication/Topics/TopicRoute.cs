@@ -7,7 +7,7 @@ namespace Gossip.Topics;
 /// <summary>The nodes that subscribe to a topic, in one view of the cluster. Nodes that are leaving or gone accept no publications, and are left out.</summary>
 internal sealed class TopicRoute
 {
-    private readonly SiloRoster? _silos;
+    private readonly SiloDirectory? _silos;
     private PublishResult? _handled;
     private PublishResult? _sent;
     private Publication.Head? _head;
@@ -15,7 +15,7 @@ internal sealed class TopicRoute
     /// <param name="found">The subscribers of the topic, in any order and with duplicates.</param>
     /// <param name="routing">The members.</param>
     /// <param name="silos">The silos, unless the publications are a library's.</param>
-    public TopicRoute(IReadOnlyCollection<Subscriber> found, RoutingSnapshot routing, SiloRoster? silos = null)
+    public TopicRoute(IReadOnlyCollection<Subscriber> found, RoutingSnapshot routing, SiloDirectory? silos = null)
     {
         _silos = silos;
         var ungrouped = Present(found.Where(static subscriber => subscriber.Group is null));

@@ -82,7 +82,7 @@ internal sealed record RequestLock(
     [Field(3, Max = MaxNumber)] long Lease,
     [Field(4, Max = MaxNumber)] long Request,
     [Field(5, MaxBytes = MaxNameBytes)] string Name,
-    [Inline] LockTerms Terms,
+    [Inline] LockSharing Terms,
     [Field(8)] bool Waits) : CoordinationChange
 {
     public bool IsWellFormed() => Name.Length > 0 && Terms.Permits is > 0 and <= MaxPermits;
@@ -205,8 +205,8 @@ internal readonly partial record struct QueuedValue(
 /// <summary>The sharing rules of a lock.</summary>
 /// <param name="Permits">How many non-shared requests can hold the lock at the same time. All requests for one lock must use the same number.</param>
 /// <param name="IsShared">Whether the request can hold the lock together with all other shared requests.</param>
-internal sealed record LockTerms([Field(6)] int Permits = 1, [Field(7)] bool IsShared = false)
+internal sealed record LockSharing([Field(6)] int Permits = 1, [Field(7)] bool IsShared = false)
 {
     /// <summary>One holder at a time.</summary>
-    public static LockTerms Exclusive { get; } = new();
+    public static LockSharing Exclusive { get; } = new();
 }

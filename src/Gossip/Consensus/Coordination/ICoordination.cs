@@ -19,7 +19,7 @@ internal interface ICoordination : ICoordinationReader
     /// <param name="cancellationToken">Cancels the request. If the lock is granted nevertheless, it is released.</param>
     /// <returns>The lock, or null if it did not become available in time.</returns>
     /// <exception cref="LockTermsException">Other requests for this lock allow a different number of holders.</exception>
-    ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken);
+    ValueTask<IHeldLock?> AcquireAsync(string name, LockSharing terms, TimeSpan timeout, CancellationToken cancellationToken);
 
     /// <summary>Makes the store large ahead of several writes that need that, so that none of them happens if it cannot be done.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -4,7 +4,7 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>Explains why changes cannot be decided, for exception messages and status reports.</summary>
-internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrapper)
+internal sealed class Diagnosis(PaxosContext context, Bootstrapper bootstrapper)
 {
     public const string WhyEmpty = "because its voters were lost, and no member had a copy. Restore a backup with `gossip store import FILE`. "
         + "To keep the data across restarts, put Table.DataDirectory on a persistent volume";
@@ -17,14 +17,14 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     /// <summary>The cause and the remedy of the last failure of this node's storage.</summary>
     public string StorageTrouble { get; set; } = "";
 
-    public static string DescribeUnlisted(AgreementSetup setup) =>
-        $"the seeds must list all nodes, but do not list this one ({setup.Address}). Stop it, or have the platform list it. {KubernetesAdvice.Service}";
+    public static string DescribeUnlisted(PaxosSetup setup) =>
+        $"the seeds must list all nodes, but do not list this one ({setup.Address}). Stop it, or have the platform list it. {KubernetesHints.Service}";
 
     /// <summary>Gets the state of a voter on another node as gossip shows it, and a description of its problem, if any.</summary>
     /// <param name="voter">The voter.</param>
     /// <param name="peer">Its node.</param>
     /// <param name="isNew">Whether the register has just been created, so that its voters have had no time to announce their replica ids.</param>
-    public static VoterDiagnosis DiagnosePeer(AcceptorId voter, AgreementPeer? peer, bool isNew) => peer switch
+    public static VoterDiagnosis DiagnosePeer(AcceptorId voter, PaxosPeer? peer, bool isNew) => peer switch
     {
         null => new(TableVoterState.Missing, $"{voter.Node.DisplayName} is not running or unreachable"),
         { IsPresent: true, Notice.IsDamaged: true } => new(TableVoterState.Lost, $"the storage of {peer} was damaged (see its log)"),
@@ -181,7 +181,7 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     private bool IsSilent(AcceptorId voter, Instant now) =>
         context.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout);
 
-    private bool HasSupersedingRegister(AgreementPeer peer)
+    private bool HasSupersedingRegister(PaxosPeer peer)
     {
         if (peer is not { IsPresent: true, Notice: { Configuration: { } configuration, HistoryId: var historyId } })
         {
@@ -260,6 +260,6 @@ internal sealed class Diagnosis(AgreementContext context, Bootstrapper bootstrap
     }
 
     private string Describe(AcceptorId voter) => voter.Node == context.Setup.Self.Id
-        ? AgreementPeer.Describe(voter.Node, context.Setup.Address)
+        ? PaxosPeer.Describe(voter.Node, context.Setup.Address)
         : context.Peers.GetValueOrDefault(voter.Node)?.ToString() ?? voter.Node.DisplayName;
 }

@@ -10,7 +10,7 @@ namespace Gossip.Paxos;
 /// <param name="monitor">The monitor of the voters, which starts anew in each epoch.</param>
 /// <param name="handle">Passes a request to this node's acceptor.</param>
 /// <param name="switching">Called before the node switches to another register.</param>
-internal sealed class EpochFollower(AgreementContext context, VoterMonitor monitor, AcceptorHandler handle, Action switching)
+internal sealed class EpochFollower(PaxosContext context, VoterMonitor monitor, AcceptorHandler handle, Action switching)
 {
     private readonly HashSet<Guid> _reportedRivals = [];
     private RegisterId _followedEpoch;
@@ -20,7 +20,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// <summary>For the lock store: the one that this node had when its table gave way.</summary>
     private HistoryId _abandoned;
 
-    public TableContest Contest { get; } = new(context);
+    public TableConflictRule Contest { get; } = new(context);
 
     /// <summary>How often this node has left a register that it could have gone on with.</summary>
     public int Concessions { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     private bool IsAbandoned => !_abandoned.IsNone && _abandoned.Incarnation == context.HistoryId.Incarnation;
 
     /// <summary>
-    /// Joins the register that <see cref="AgreementSetup.Origin"/> names, unless the acceptor already knows a register. If this node is one of the first
+    /// Joins the register that <see cref="PaxosSetup.Origin"/> names, unless the acceptor already knows a register. If this node is one of the first
     /// voters, it installs the initial value, which is the same on all of them.
     /// </summary>
     public void JoinOrigin(Instant now)
@@ -95,7 +95,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     public void Abandon() => _abandoned = context.HistoryId;
 
     /// <summary>Follows an epoch, if it is a later epoch of this node's register, or belongs to a register that this node may switch to.</summary>
-    public void Follow(Instant now, HistoryId historyId, Configuration configuration, AgreementPeer? source)
+    public void Follow(Instant now, HistoryId historyId, Configuration configuration, PaxosPeer? source)
     {
         if (historyId.IsNone)
         {
@@ -123,7 +123,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         OnEpochChanged(now, new RegisterId(historyId.Incarnation, configuration.Epoch), configuration);
         if (isFirst || isOtherRegister)
         {
-            context.Report(AgreementEventKind.Joined, historyId.ToString());
+            context.Report(PaxosEventKind.Joined, historyId.ToString());
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         if (context.HistoryId.IsNone && _followedEpoch.Epoch > 0)
         {
             context.HistoryId = new HistoryId(_followedEpoch.Id, Guid.Empty, 0);
-            context.Report(AgreementEventKind.Joined, context.HistoryId.ToString());
+            context.Report(PaxosEventKind.Joined, context.HistoryId.ToString());
         }
     }
 
@@ -225,7 +225,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         context.Proposer.Follow(now, register, configuration, null);
         context.Client.Follow(now, register, configuration);
         monitor.OnEpochChanged();
-        context.Report(AgreementEventKind.EpochChanged, AcceptorId.Describe(configuration.Acceptors));
+        context.Report(PaxosEventKind.EpochChanged, AcceptorId.Describe(configuration.Acceptors));
     }
 
     private bool IsLater(RegisterId register) =>
@@ -237,14 +237,14 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// <see cref="WouldLoseContest"/> are the exceptions. Two successors of one register never merge.
     /// </summary>
     /// <returns>True if the node should switch. In that case, this method has logged and announced the switch.</returns>
-    private bool TryPrepareSwitch(HistoryId historyId, Configuration configuration, AgreementPeer? source)
+    private bool TryPrepareSwitch(HistoryId historyId, Configuration configuration, PaxosPeer? source)
     {
         var succeeds = historyId.Succeeds(context.HistoryId);
         var losesContest = WouldLoseContest(historyId, configuration, source);
         var concedes = losesContest || WouldGiveWay(historyId, source);
         if (concedes || WouldFollow(historyId) || WouldAdopt(historyId, configuration) || WouldCatchUp(historyId, source))
         {
-            var kind = succeeds ? AgreementEventKind.Superseded : losesContest ? AgreementEventKind.GaveWay : AgreementEventKind.Adopted;
+            var kind = succeeds ? PaxosEventKind.Superseded : losesContest ? PaxosEventKind.GaveWay : PaxosEventKind.Adopted;
             context.Report(kind, $"its id has changed from {context.HistoryId} to {historyId}");
             Concessions += concedes ? 1 : 0;
             Contest.OnSwitched();
@@ -258,7 +258,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
         {
             var isSibling = historyId.Parent == context.HistoryId.Parent && historyId.Parent != Guid.Empty;
             context.Report(
-                succeeds || isSibling ? AgreementEventKind.RivalSuccessor : AgreementEventKind.ForeignCluster,
+                succeeds || isSibling ? PaxosEventKind.RivalSuccessor : PaxosEventKind.ForeignCluster,
                 $"{source?.ToString() ?? "this node's storage"} has {historyId}, and this node has {context.HistoryId}");
         }
 
@@ -272,11 +272,11 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// its old data beside the successor. Later it stays, because its own callers may then depend on that data. The lock store leaves that
     /// decision to the table.
     /// </summary>
-    private bool WouldGiveWay(HistoryId historyId, AgreementPeer? source) => (!_hasSeenMembers || IsAbandoned)
+    private bool WouldGiveWay(HistoryId historyId, PaxosPeer? source) => (!_hasSeenMembers || IsAbandoned)
         && source is { IsPresent: true } && context.Configuration is { Acceptors: [_] } && historyId.Succeeds(context.HistoryId);
 
     /// <summary>Whether this node would leave a register without data directories for an unrelated one. The lock store follows the table in that too.</summary>
-    private bool WouldLoseContest(HistoryId historyId, Configuration configuration, AgreementPeer? source)
+    private bool WouldLoseContest(HistoryId historyId, Configuration configuration, PaxosPeer? source)
     {
         var isUnrelated = !historyId.Succeeds(context.HistoryId) && !context.HistoryId.Succeeds(historyId);
         return isUnrelated && source is { IsPresent: true } && ((IsAbandoned && !context.UsesDisks) || Contest.IsLostTo(historyId, configuration));
@@ -286,7 +286,7 @@ internal sealed class EpochFollower(AgreementContext context, VoterMonitor monit
     /// Whether this node would skip several successions. A new node can learn a register from the last notice of a member that died long ago. It must not
     /// wait for a majority of the current register, because it may be the node that has to create the next one.
     /// </summary>
-    private bool WouldCatchUp(HistoryId historyId, AgreementPeer? source)
+    private bool WouldCatchUp(HistoryId historyId, PaxosPeer? source)
     {
         var isFarAhead = source is { IsPresent: true } && historyId.Ordinal > context.HistoryId.Ordinal + 1L;
         var isNewMember = HasNoCopy && !context.Setup.IsClient;

@@ -15,7 +15,7 @@ namespace Gossip.Paxos;
 /// <param name="gate">Guards the acceptor.</param>
 /// <param name="follower">Keeps the proposer and the client in the current epoch.</param>
 /// <param name="nodeOfSlot">Gets the node behind a voter of epoch 0. Those voters are slots of a <see cref="BootstrapList"/>, and name no node.</param>
-internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, EpochFollower follower, Func<AcceptorId, NodeId> nodeOfSlot)
+internal sealed class PaxosRoles(PaxosContext context, AcceptorGate gate, EpochFollower follower, Func<AcceptorId, NodeId> nodeOfSlot)
 {
     public ProposalHandler Proposals { get; } = new(context.Proposer, context.Setup.ProposerTiming, context.Setup.Answerer);
 
@@ -137,7 +137,7 @@ internal sealed class PaxosRoles(AgreementContext context, AcceptorGate gate, Ep
 
         foreach (var (voters, succeeded) in output.Reconfigured)
         {
-            var kind = succeeded ? AgreementEventKind.Reconfigured : AgreementEventKind.ReconfigurationFailed;
+            var kind = succeeded ? PaxosEventKind.Reconfigured : PaxosEventKind.ReconfigurationFailed;
             context.Report(kind, AcceptorId.Describe(voters));
         }
 

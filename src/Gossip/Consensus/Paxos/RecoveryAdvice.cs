@@ -35,10 +35,10 @@ internal static class RecoveryAdvice
     }
 
     /// <summary>Gets the advice for bootstrap nodes that cannot create a register. Null for a first register, which leaves nothing to recover.</summary>
-    public static string? ForBootstrapNodes(BootstrapFacts facts) => facts.Parent.IsNone ? null : DescribeCommand(facts.Setup.Name);
+    public static string? ForBootstrapNodes(BootstrapInput facts) => facts.Parent.IsNone ? null : DescribeCommand(facts.Setup.Name);
 
     /// <summary>Whether a client may give any advice. It knows of voters only through a member, so without one they all seem to be missing.</summary>
-    public static bool MayComeFromClient(Configuration? voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    public static bool MayComeFromClient(Configuration? voters, IReadOnlyDictionary<NodeId, PaxosPeer> peers)
     {
         var isRejoining = voters is not null && peers.Values.All(static peer => peer is { Notice: null, TableNotice: null });
         return !isRejoining && peers.Values.Any(static peer => peer.IsPresent);

@@ -16,7 +16,7 @@ internal interface IRegisterExtension
     void OnEvent(ReadOnlySpan<byte> body);
 
     /// <summary>Handles the body of an <see cref="Inquiry"/>, which any node can send. Returns the reply, or null for none.</summary>
-    byte[]? OnInquiry(AgreementEngine engine, Instant now, NodeInstance from, ReadOnlySpan<byte> body);
+    byte[]? OnInquiry(PaxosEngine engine, Instant now, NodeInstance from, ReadOnlySpan<byte> body);
 
     void OnInquiryReply(NodeId from, InquiryReply reply);
 }

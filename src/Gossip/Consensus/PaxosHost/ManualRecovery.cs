@@ -12,7 +12,7 @@ internal static class ManualRecovery
     /// Returns the succession, or null if the voters answer. A refused recovery is repeated until <paramref name="timeout"/>, because the voters may only be
     /// slow, or gossip may not show their death yet.
     /// </summary>
-    public static async Task<TableSuccession?> RunAsync(AgreementHost host, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task<TableSuccession?> RunAsync(RegisterHost host, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         var stopwatch = ValueStopwatch.StartNew(time);
         while (!await AnswersAsync(host, cancellationToken).ConfigureAwait(false))
@@ -30,7 +30,7 @@ internal static class ManualRecovery
         return null;
     }
 
-    private static async Task<bool> AnswersAsync(AgreementHost host, CancellationToken cancellationToken)
+    private static async Task<bool> AnswersAsync(RegisterHost host, CancellationToken cancellationToken)
     {
         try
         {

@@ -5,20 +5,20 @@ namespace Gossip.PaxosHost;
 
 /// <summary>
 /// Extracts from a cluster view what the other members announce about a replicated register (the table or the lock store). Each member's
-/// <see cref="AgreementNotice"/> is decoded once and cached. Not thread-safe.
+/// <see cref="PaxosAnnouncement"/> is decoded once and cached. Not thread-safe.
 /// </summary>
 internal sealed class PeerDirectory(RegisterKeys keys)
 {
-    private readonly Dictionary<NodeId, (ClusterMember Member, AgreementPeer Peer)> _known = [];
+    private readonly Dictionary<NodeId, (ClusterMember Member, PaxosPeer Peer)> _known = [];
 
-    public static AgreementNotice? ReadNotice(ClusterMember member, string key) =>
+    public static PaxosAnnouncement? ReadNotice(ClusterMember member, string key) =>
         member.SystemMetadata.TryGet(key, out byte[]? bytes) && bytes is not null
-            ? AgreementNotice.Read(bytes)
+            ? PaxosAnnouncement.Read(bytes)
             : null;
 
-    public IReadOnlyList<AgreementPeer> Read(ClusterView view)
+    public IReadOnlyList<PaxosPeer> Read(ClusterView view)
     {
-        List<AgreementPeer> peers = new(view.Members.Length);
+        List<PaxosPeer> peers = new(view.Members.Length);
         foreach (var member in view.Members)
         {
             if (!member.IsLocal)
@@ -38,7 +38,7 @@ internal sealed class PeerDirectory(RegisterKeys keys)
         return peers;
     }
 
-    private AgreementPeer GetPeer(ClusterMember member)
+    private PaxosPeer GetPeer(ClusterMember member)
     {
         if (_known.TryGetValue(member.Id, out var known) && ReferenceEquals(known.Member, member))
         {
@@ -50,7 +50,7 @@ internal sealed class PeerDirectory(RegisterKeys keys)
         return peer;
     }
 
-    private AgreementPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, AgreementPeer? previousPeer)
+    private PaxosPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, PaxosPeer? previousPeer)
     {
         var (notice, tableNotice) = previousMember is not null && ReferenceEquals(previousMember.SystemMetadata, member.SystemMetadata)
             ? (previousPeer!.Notice, previousPeer.TableNotice)
@@ -65,16 +65,16 @@ internal sealed class PeerDirectory(RegisterKeys keys)
             ? (long)version
             : 0;
         var isRefusing = presence == PeerPresence.Dead && member.Verdict is MemberVerdict.Refusing or MemberVerdict.Ended;
-        return new AgreementPeer(member.Id, member.Endpoint, presence, notice, height)
+        return new PaxosPeer(member.Id, member.Endpoint, presence, notice, height)
         {
             TableNotice = tableNotice,
             IsRefusing = isRefusing,
-            HasAnnouncedStop = LoneStop.IsAnnounced(member),
+            HasAnnouncedStop = MinorityShutdown.IsAnnounced(member),
             IsStarting = SiloMetadata.MayFailToStart(member),
         };
     }
 
-    private (AgreementNotice? Notice, AgreementNotice? TableNotice) Decode(ClusterMember member)
+    private (PaxosAnnouncement? Notice, PaxosAnnouncement? TableNotice) Decode(ClusterMember member)
     {
         if (ReadNotice(member, keys.Notice) is { } notice)
         {

@@ -10,7 +10,7 @@ namespace Gossip.PaxosHost;
 /// </summary>
 /// <param name="isChange">Whether the call may change the register.</param>
 /// <param name="callers">Resumes the caller.</param>
-internal sealed class PendingCall(bool isChange, ResumingCallers callers) : IThreadPoolWorkItem, IChainedWork
+internal sealed class PendingCall(bool isChange, CompletionBatcher callers) : IThreadPoolWorkItem, IChainedWork
 {
     private readonly TaskCompletionSource<ClientResult> _completion = new();
     private readonly Strand? _strand = Strand.OfCall;

@@ -6,12 +6,12 @@ using Gossip.Runtime;
 namespace Gossip.PaxosHost;
 
 /// <summary>Passes reads, changes and turns to a register's engine, and completes each one when the engine's output has its ticket.</summary>
-internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, AgreementSetup setup, AgreementPump pump, INodeContext node)
+internal sealed class RegisterCalls(RegisterRole role, PaxosEngine engine, PaxosSetup setup, PaxosPump pump, INodeContext node)
 {
     private readonly Dictionary<Ticket, PendingCall> _calls = [];
     private readonly Dictionary<Ticket, Action<ClientResult>> _changeCallbacks = [];
     private readonly Dictionary<Ticket, TurnHandle> _turns = [];
-    private readonly ResumingCallers _callers = new(node.ThreadTime, pump.RunHere);
+    private readonly CompletionBatcher _callers = new(node.ThreadTime, pump.RunHere);
     private Ticket _lastTicket;
 
     /// <summary>The slow flushes of this node's disk, which the error of a failed call mentions.</summary>
@@ -22,7 +22,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
     /// call).
     /// </summary>
     public async ValueTask<ClientResult> CallAsync(
-        bool isChange, Action<AgreementEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
+        bool isChange, Action<PaxosEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var call = new PendingCall(isChange, _callers);
@@ -88,7 +88,7 @@ internal sealed class RegisterCalls(RegisterRole role, AgreementEngine engine, A
         return turn;
     }
 
-    public void Complete(AgreementOutbox outbox)
+    public void Complete(PaxosOutbox outbox)
     {
         foreach (var result in outbox.Results)
         {

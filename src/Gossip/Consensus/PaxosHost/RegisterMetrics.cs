@@ -12,7 +12,7 @@ internal sealed class RegisterMetrics
 {
     private readonly INodeContext _node;
     private readonly SafeInstrument<double> _operations;
-    private ImmutableArray<AgreementHost> _hosts = [];
+    private ImmutableArray<RegisterHost> _hosts = [];
 
     public RegisterMetrics(INodeContext node)
     {
@@ -40,11 +40,11 @@ internal sealed class RegisterMetrics
     /// <summary>Whether anything listens for the duration of calls.</summary>
     public bool IsEnabled => _operations.Enabled;
 
-    public void Add(AgreementHost host) => ImmutableInterlocked.Update(ref _hosts, hosts => hosts.Add(host));
+    public void Add(RegisterHost host) => ImmutableInterlocked.Update(ref _hosts, hosts => hosts.Add(host));
 
     /// <summary>Measures <see cref="RegisterCalls.CallAsync"/>.</summary>
     public async ValueTask<ClientResult> MeasureAsync(
-        AgreementHost host, bool isChange, Action<AgreementEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
+        RegisterHost host, bool isChange, Action<PaxosEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var stopwatch = ValueStopwatch.StartNew(_node.TimeProvider);
         var tags = new TagList { _node.Meter.NodeTag, TagOf(host), { "gossip.operation", isChange ? "change" : "read" } };
@@ -63,7 +63,7 @@ internal sealed class RegisterMetrics
         }
     }
 
-    private static Tag TagOf(AgreementHost host) => new("gossip.register", host.Role.MetricLabel);
+    private static Tag TagOf(RegisterHost host) => new("gossip.register", host.Role.MetricLabel);
 
-    private Func<IEnumerable<(long, Tag[])>> Each(Func<AgreementHost, long> read) => () => _hosts.Select(host => (read(host), new[] { TagOf(host) }));
+    private Func<IEnumerable<(long, Tag[])>> Each(Func<RegisterHost, long> read) => () => _hosts.Select(host => (read(host), new[] { TagOf(host) }));
 }

@@ -16,28 +16,28 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
     /// <summary>What messages call the table.</summary>
     public string TableName { get; init; } = "table";
 
-    /// <inheritdoc cref="AgreementSetup.MinVoters"/>
+    /// <inheritdoc cref="PaxosSetup.MinVoters"/>
     public int MinVoters { get; init; } = 1;
 
-    /// <inheritdoc cref="AgreementSetup.IsBeyondLoopback"/>
+    /// <inheritdoc cref="PaxosSetup.IsBeyondLoopback"/>
     public bool IsBeyondLoopback { get; init; }
 
-    /// <inheritdoc cref="AgreementNotice.Kernel"/>
+    /// <inheritdoc cref="PaxosAnnouncement.Kernel"/>
     public ulong Kernel { get; init; }
 
-    /// <inheritdoc cref="AgreementSetup.LeftVoters"/>
+    /// <inheritdoc cref="PaxosSetup.LeftVoters"/>
     public IReadOnlyList<NodeId> LeftVoters { get; init; } = [];
 
     /// <summary>Whether storage that may lose an acknowledged write is refused.</summary>
     public bool GuardsStorage { get; init; }
 
-    /// <inheritdoc cref="AgreementSetup.BootstrapObstacle"/>
-    public string? BootstrapObstacle { get; init; }
+    /// <inheritdoc cref="PaxosSetup.BootstrapError"/>
+    public string? BootstrapError { get; init; }
 
-    /// <inheritdoc cref="AgreementSetup.KnowsLockStore"/>
+    /// <inheritdoc cref="PaxosSetup.KnowsLockStore"/>
     public Func<bool> KnowsLockStore { get; init; } = static () => false;
 
-    /// <inheritdoc cref="AgreementSetup.MissingVotersHint"/>
+    /// <inheritdoc cref="PaxosSetup.MissingVotersHint"/>
     public string MissingVotersHint { get; init; } = "";
 
     /// <summary>Whether other nodes can reach this one without opening a connection, which takes longer.</summary>
@@ -91,14 +91,14 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
             node.TimeProvider,
             cancellationToken).ConfigureAwait(false);
         storage.WriteDelay = DiskDelay is { } delay ? () => delay(path, isOpening: false) : null;
-        AgreementLog.StoreOpened(node.Logger, role.Name, path);
+        PaxosLog.StoreOpened(node.Logger, role.Name, path);
         if (storage.Damage is { } damage)
         {
-            AgreementLog.StoreDamaged(node.Logger, role.Name, damage.File, damage.Problem, damage.Folder);
+            PaxosLog.StoreDamaged(node.Logger, role.Name, damage.File, damage.Problem, damage.Folder);
         }
         else if (storage.TornWrite is { } tornWrite)
         {
-            AgreementLog.LogCut(node.Logger, role.Name, tornWrite);
+            PaxosLog.LogCut(node.Logger, role.Name, tornWrite);
         }
 
         if (!storage.IsSafeFromPowerLoss && GuardsStorage)
@@ -113,7 +113,7 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
     }
 
     /// <summary>Creates the settings that describe this node to a register's consensus engine.</summary>
-    public AgreementSetup CreateSetup(INodeContext node, IAcceptorStorage storage, IRegisterFormat format, BootstrapPlan bootstrap, ulong randomSeed) => new()
+    public PaxosSetup CreateSetup(INodeContext node, IAcceptorStorage storage, IRegisterFormat format, BootstrapPlan bootstrap, ulong randomSeed) => new()
     {
         Self = node.Self,
         Acceptor = new AcceptorId(node.Self.Id, storage.Id),
@@ -121,7 +121,7 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
         Cluster = Label.ClusterName + "\0" + Label.ServiceId,
         Format = format,
         Bootstrap = bootstrap,
-        BootstrapObstacle = BootstrapObstacle,
+        BootstrapError = BootstrapError,
         KnowsLockStore = KnowsLockStore,
         LeftVoters = LeftVoters,
         Kernel = Kernel,

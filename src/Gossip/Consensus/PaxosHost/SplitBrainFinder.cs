@@ -6,20 +6,20 @@ namespace Gossip.PaxosHost;
 /// <summary>Finds out from a view whether the cluster's name has two tables, or two lock stores. It works on any node, also on one without a table.</summary>
 internal static class SplitBrainFinder
 {
-    public static TableMark ToMark(this HistoryId historyId) =>
+    public static TableIdTag ToMark(this HistoryId historyId) =>
         new(HistoryId.Shorten(historyId.Incarnation), HistoryId.Shorten(historyId.Parent), historyId.Ordinal);
 
     /// <summary>Finds a member's report of a second table, whose nodes are kept out of the view.</summary>
-    public static TableRivalry? FindOutside(ClusterView view) => view.Present
-        .Select(static member => member.SystemMetadata.TryGet(TableRivalry.MetadataKey, out byte[]? bytes)
-            && TableRivalry.TryRead(bytes, out var rivalry) ? rivalry : null)
+    public static TableConflict? FindOutside(ClusterView view) => view.Present
+        .Select(static member => member.SystemMetadata.TryGet(TableConflict.MetadataKey, out byte[]? bytes)
+            && TableConflict.TryRead(bytes, out var rivalry) ? rivalry : null)
         .FirstOrDefault(static rivalry => rivalry is not null);
 
     /// <summary>Finds members that use different registers. A node without a register of its own belongs to the highest-ranking side.</summary>
-    public static TableRivalry? FindInside(ClusterView view, RegisterRole role)
+    public static TableConflict? FindInside(ClusterView view, RegisterRole role)
     {
         var groups = view.Present
-            .Select(member => new AgreementPeer(member.Id, member.Endpoint, PeerPresence.Present, PeerDirectory.ReadNotice(member, role.Keys.Notice)))
+            .Select(member => new PaxosPeer(member.Id, member.Endpoint, PeerPresence.Present, PeerDirectory.ReadNotice(member, role.Keys.Notice)))
             .Where(static peer => peer.Notice is { HistoryId.IsNone: false })
             .GroupBy(static peer => peer.Notice!.HistoryId.Incarnation)
             .Select(group => (group.First().Notice!.HistoryId, Side: Describe([.. group]), IsOwn: group.Any(peer => peer.Id == view.Local.Id)))
@@ -35,11 +35,11 @@ internal static class SplitBrainFinder
 
         var own = Math.Max(0, sides.FindIndex(static side => side.IsOwn));
         var strongestOther = own == 0 ? 1 : 0;
-        return new TableRivalry(sides[own].Side, sides[strongestOther].Side);
+        return new TableConflict(sides[own].Side, sides[strongestOther].Side);
     }
 
     /// <summary>Sorts the side that should be kept first.</summary>
-    private static int CompareRank(TableSide one, TableSide other)
+    private static int CompareRank(TableMembers one, TableMembers other)
     {
         if (one.Outranks(other))
         {
@@ -49,11 +49,11 @@ internal static class SplitBrainFinder
         return other.Outranks(one) ? 1 : 0;
     }
 
-    private static TableSide Describe(List<AgreementPeer> members)
+    private static TableMembers Describe(List<PaxosPeer> members)
     {
         var first = members.MinBy(static peer => peer.Notice!.Generation)!;
         var voters = members.Select(static peer => peer.Notice!.Configuration).MaxBy(static configuration => configuration?.Epoch);
         var hasMajority = voters is not null && QuorumLoss.IsQuorate(voters, first.Notice!.HistoryId, self: default, members.ToDictionary(peer => peer.Id));
-        return new TableSide(first.Address, hasMajority, members.Count, first.Notice!.Generation, first.Notice.HistoryId.ToMark().Table);
+        return new TableMembers(first.Address, hasMajority, members.Count, first.Notice!.Generation, first.Notice.HistoryId.ToMark().Table);
     }
 }

@@ -7,7 +7,7 @@ namespace Gossip.PaxosHost;
 /// Lets operators recover a register (the table or the lock store) that has permanently lost a majority of its voters. Callers can also wait for the
 /// successor, the new register that replaces it.
 /// </summary>
-internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngine, Instant> readView)
+internal sealed class SuccessionWaiters(PaxosPump pump, Action<PaxosEngine, Instant> readView)
 {
     private readonly Dictionary<Ticket, TaskCompletionSource<RegisterSurvey>> _surveys = [];
     private TaskCompletionSource<TableSuccession> _nextSuccession = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -43,7 +43,7 @@ internal sealed class SuccessionWaiters(AgreementPump pump, Action<AgreementEngi
     public Task<TableSuccession> NextSuccessionAsync(CancellationToken cancellationToken) =>
         pump.WaitAsync(Volatile.Read(ref _nextSuccession).Task, cancellationToken);
 
-    public void Complete(AgreementOutbox outbox, HistoryId current)
+    public void Complete(PaxosOutbox outbox, HistoryId current)
     {
         foreach (var survey in outbox.Surveys)
         {

@@ -32,7 +32,7 @@ internal sealed class SupersededCopies(INodeContext node, RegisterRole role, Dis
             if (!File.Exists(file))
             {
                 await role.Export.WriteAsync(copy.State, file, node.TimeProvider.GetUtcNow()).ConfigureAwait(false);
-                AgreementLog.CopySetAside(node.Logger, role.Name, file);
+                PaxosLog.CopySetAside(node.Logger, role.Name, file);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -15,15 +15,15 @@ namespace Gossip;
 /// </remarks>
 public sealed class TableRecovery
 {
-    private readonly Func<CancellationToken, ValueTask<AgreementHost>> _getHost;
+    private readonly Func<CancellationToken, ValueTask<RegisterHost>> _getHost;
 
-    internal TableRecovery(AgreementHost host)
+    internal TableRecovery(RegisterHost host)
         : this(_ => ValueTask.FromResult(host))
     {
     }
 
     /// <param name="getHost">Gets the register. Just after a restart, the node may still be opening it.</param>
-    internal TableRecovery(Func<CancellationToken, ValueTask<AgreementHost>> getHost) => _getHost = getHost;
+    internal TableRecovery(Func<CancellationToken, ValueTask<RegisterHost>> getHost) => _getHost = getHost;
 
     /// <summary>
     /// Asks all reachable members for information about their copies of the table. This survey changes nothing, and shows which copy

@@ -126,7 +126,7 @@ public sealed record TableVoter(
     /// <summary>Says what the voter lacks. Null if it is current.</summary>
     internal string? LagText => BehindFor == TimeSpan.Zero ? null : Agreement.VoterLag.Describe(Node, MissingChanges, BehindFor);
 
-    /// <inheritdoc cref="Paxos.AgreementNotice.Kernel"/>
+    /// <inheritdoc cref="Paxos.PaxosAnnouncement.Kernel"/>
     internal ulong Kernel { get; init; }
 
     internal bool SharesMachineWith(TableVoter other) =>

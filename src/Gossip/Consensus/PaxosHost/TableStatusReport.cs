@@ -8,7 +8,7 @@ namespace Gossip.PaxosHost;
 internal static class TableStatusReport
 {
     /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
-    public static TableStatus Create(AgreementEngine engine, AgreementSetup setup, RegisterKeys keys, ClusterView view, JoinResult? failedJoin, Instant now)
+    public static TableStatus Create(PaxosEngine engine, PaxosSetup setup, RegisterKeys keys, ClusterView view, JoinResult? failedJoin, Instant now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
@@ -31,7 +31,7 @@ internal static class TableStatusReport
     /// <summary>
     /// Adds what the coordinator has announced. Without a majority, the last word of a dead one counts, because a recovery would keep such a copy.
     /// </summary>
-    public static TableStatus WithLags(TableStatus status, ImmutableArray<AcceptorId> acceptors, IEnumerable<AgreementPeer> peers, AgreementNotice? own)
+    public static TableStatus WithLags(TableStatus status, ImmutableArray<AcceptorId> acceptors, IEnumerable<PaxosPeer> peers, PaxosAnnouncement? own)
     {
         var notices = peers.Where(peer => peer.IsPresent || !status.HasQuorum).Select(static peer => peer.Notice).Append(own).ToList();
         ImmutableArray<TableVoter> voters = [.. status.Voters.Zip(acceptors, (voter, id) => WithLag(voter, VoterLag.Find(id, status.Incarnation, notices)))];
@@ -48,7 +48,7 @@ internal static class TableStatusReport
     }
 
     /// <summary>Says why calls fail. To a node whose joins fail, the members look absent, so the reason for that comes first.</summary>
-    public static string DescribeUnavailability(AgreementEngine engine, AgreementSetup setup, JoinResult? failedJoin, Instant now)
+    public static string DescribeUnavailability(PaxosEngine engine, PaxosSetup setup, JoinResult? failedJoin, Instant now)
     {
         var isAlone = !engine.Peers.Values.Any(static peer => peer.IsPresent);
         if (failedJoin?.Error is not { } error || (!isAlone && engine.Configuration is not null))
@@ -70,7 +70,7 @@ internal static class TableStatusReport
             : $"{join} Fix that first. {DescribeVoters(engine, setup, now)}";
     }
 
-    private static string DescribeVoters(AgreementEngine engine, AgreementSetup setup, Instant now)
+    private static string DescribeVoters(PaxosEngine engine, PaxosSetup setup, Instant now)
     {
         const string addresses = "If the members run, check their AdvertiseAddress (behind published ports or NAT) or AdvertiseNetwork (on several networks).";
         if (!setup.IsClient)
@@ -88,7 +88,7 @@ internal static class TableStatusReport
     }
 
     /// <summary>Describes a voter on another node. A restarted node may have a new replica, and its notice then says nothing about the listed voter.</summary>
-    public static TableVoter Describe(AcceptorId voter, AgreementPeer? peer, TableVoterState state)
+    public static TableVoter Describe(AcceptorId voter, PaxosPeer? peer, TableVoterState state)
     {
         var notice = peer?.Notice;
         bool? isDurable = notice is not null && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null;
@@ -97,11 +97,11 @@ internal static class TableStatusReport
         { Zone = notice?.Zone ?? "", Kernel = notice?.Kernel ?? 0 };
     }
 
-    private static bool IsUnheardOf(AgreementEngine engine, AgreementSetup setup) =>
+    private static bool IsUnheardOf(PaxosEngine engine, PaxosSetup setup) =>
         engine.Configuration is null && !setup.ReplacesDamagedStorage && !engine.Peers.Values.Any(static peer => peer.Notice is { HistoryId.IsNone: false });
 
     /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
-    private static bool WaitsForNodes(AgreementEngine engine, AgreementSetup setup, Instant now)
+    private static bool WaitsForNodes(PaxosEngine engine, PaxosSetup setup, Instant now)
     {
         var peers = engine.Peers;
         if (!peers.Values.All(static peer => peer.IsPresent))
@@ -129,7 +129,7 @@ internal static class TableStatusReport
         bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.ReplicaId != voter.ReplicaId : engine.AwaitsCopy;
     }
 
-    private static TableVoter Describe(AgreementEngine engine, AgreementSetup setup, AcceptorId voter, Instant now)
+    private static TableVoter Describe(PaxosEngine engine, PaxosSetup setup, AcceptorId voter, Instant now)
     {
         var state = engine.Diagnosis.DiagnoseVoter(voter, now).State;
         if (voter.Node == setup.Self.Id)
@@ -140,7 +140,7 @@ internal static class TableStatusReport
         return Describe(voter, engine.Peers.GetValueOrDefault(voter.Node), state);
     }
 
-    private static int? KnownVersion(AgreementEngine engine, RegisterKeys keys, ClusterView view)
+    private static int? KnownVersion(PaxosEngine engine, RegisterKeys keys, ClusterView view)
     {
         var known = engine.Known is { State: var state, HistoryId.IsNone: false } ? (int)state.Height : (int?)null;
         foreach (var member in view.Members)

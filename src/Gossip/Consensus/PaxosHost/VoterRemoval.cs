@@ -10,7 +10,7 @@ internal static class VoterRemoval
 
     /// <summary>Removes a node from the voters of the registers. Returns false if the node is no voter of any of them.</summary>
     public static async Task<bool> RunAsync(
-        NodeId node, IReadOnlyList<AgreementHost> registers, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+        NodeId node, IReadOnlyList<RegisterHost> registers, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         var wasVoter = false;
         foreach (var host in registers)

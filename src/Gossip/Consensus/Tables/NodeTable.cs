@@ -9,7 +9,7 @@ using Gossip.Wire;
 namespace Gossip.Tables;
 
 /// <summary>The replicated table of a running node: the register that holds it, and the client that users call.</summary>
-internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
+internal sealed record NodeTable(RegisterHost Agreement, TableClient Client)
 {
     /// <summary>Whether the node's replica had records from an earlier run.</summary>
     public bool IsRestored { get; private init; }
@@ -42,7 +42,7 @@ internal sealed record NodeTable(AgreementHost Agreement, TableClient Client)
             .ConfigureAwait(false);
         var stored = storage.Recovered?.CreateCheckpoint();
         var setup = settings.CreateSetup(node, storage, TableFormat.Instance, bootstrap, random.NextUInt64()) with { Name = role.Name };
-        var agreement = new AgreementHost(node, role, setup, storage, settings.Metrics);
+        var agreement = new RegisterHost(node, role, setup, storage, settings.Metrics);
         return new NodeTable(agreement, new TableClient(agreement, node, options))
         {
             IsRestored = stored is not null,

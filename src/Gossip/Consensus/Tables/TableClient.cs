@@ -40,8 +40,8 @@ internal sealed class TableClient : ITableClient
 
     private int Floor => _floor == TableVersionFloor.Clock ? ClockFloor.At(_time.GetUtcNow()) : 0;
 
-    /// <inheritdoc cref="TableRoom.FindWarning"/>
-    public string? SizeWarning => TableRoom.FindWarning(Known);
+    /// <inheritdoc cref="TableReservedCapacity.FindWarning"/>
+    public string? SizeWarning => TableReservedCapacity.FindWarning(Known);
 
     private TableState? Known => _register.Known?.State as TableState;
 
@@ -252,7 +252,7 @@ internal sealed class TableClient : ITableClient
         ThrowIfStopped();
         var stopwatch = ValueStopwatch.StartNew(_time);
         var body = TableFormat.Encode(change);
-        if (!LibraryRows.Contains(key, value.Span) && !TableRoom.IsHarmless(Known ?? TableState.Empty, expected))
+        if (!LibraryRows.Contains(key, value.Span) && !TableReservedCapacity.IsHarmless(Known ?? TableState.Empty, expected))
         {
             var table = Known is { } known && known.Version == expected
                 ? known
@@ -262,7 +262,7 @@ internal sealed class TableClient : ITableClient
                 return null;
             }
 
-            TableRoom.Demand(table, key, value);
+            TableReservedCapacity.Demand(table, key, value);
         }
 
         if (!await EnterWriteQueueAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))

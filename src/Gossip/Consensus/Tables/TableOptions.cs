@@ -100,7 +100,7 @@ public sealed class TableOptions
     /// <summary>Reads the address that was last advertised with the <see cref="DataDirectory"/>. The Orleans provider uses it to keep that address.</summary>
     /// <returns>The address with its port, or null if the directory has none.</returns>
     internal string? ReadLastAddress() =>
-        Directory.Exists(DataDirectory) && ReplicaNote.Load(DataDirectory) is { Advertised: [_, ..] address } ? address : null;
+        Directory.Exists(DataDirectory) && ReplicaMetadata.Load(DataDirectory) is { Advertised: [_, ..] address } ? address : null;
 
     /// <summary>
     /// Gets this node's effective role in creating the first table. A node that listens only on loopback and has no seeds creates the table alone, because it

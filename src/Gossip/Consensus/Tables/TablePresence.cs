@@ -19,7 +19,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     private const int CallsPerLookup = 2;
 
     private readonly NodeRuntime _runtime;
-    private readonly AgreementHost _table;
+    private readonly RegisterHost _table;
     private readonly TimeProvider _time;
     private readonly TimeSpan _lookupInterval;
 
@@ -58,7 +58,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_lookups, _providerPolls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private void Update(AgreementEngine engine, ClusterView view)
+    private void Update(PaxosEngine engine, ClusterView view)
     {
         if (!_hasHadMajority && engine.IsQuorate)
         {
@@ -102,7 +102,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     }
 
     /// <summary>Chooses the addresses at which a node could start without finding this cluster, and create a second table.</summary>
-    private NodeEndpoint[] ChooseAddressesToCall(AgreementEngine engine, ClusterView view, List<NodeEndpoint> absentSeeds)
+    private NodeEndpoint[] ChooseAddressesToCall(PaxosEngine engine, ClusterView view, List<NodeEndpoint> absentSeeds)
     {
         var runningLists = engine.Peers.Values
             .Where(peer => view.Find(peer.Id)?.State == MemberState.Alive)
@@ -124,7 +124,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     /// <summary>Finds the absent bootstrap nodes whose list has no running node. Their seeds can differ from this node's, and they may have none.</summary>
     /// <remarks>Nodes without options need no call, because they find each other at the default ports. Nor do nodes with <c>SeedsListAllNodes</c>.</remarks>
-    private IEnumerable<NodeEndpoint> FindLoneBootstrapNodes(AgreementEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
+    private IEnumerable<NodeEndpoint> FindLoneBootstrapNodes(PaxosEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
         from peer in engine.Peers.Values
         where _table.Setup.Bootstrap.Mode.Listening != Listening.None && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
             && !runningLists.Contains(notice.BootstrapList) && !_runtime.Seeds.IsAlive(view, peer.Address)
@@ -132,7 +132,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     /// <summary>Finds a node of another table that only other members have met. Otherwise the two sides would lose each other when one node stops.</summary>
     private static NodeEndpoint[] FindRival(ClusterView view) =>
-        !view.Local.SystemMetadata.ContainsKey(TableRivalry.MetadataKey) && SplitBrainFinder.FindOutside(view) is { } rivalry ? [rivalry.Other.Address] : [];
+        !view.Local.SystemMetadata.ContainsKey(TableConflict.MetadataKey) && SplitBrainFinder.FindOutside(view) is { } rivalry ? [rivalry.Other.Address] : [];
 
     /// <summary>The call fails only if the node has stopped.</summary>
     private async Task PublishQuietlyAsync() => await PublishAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -25,7 +25,7 @@ internal static class GossipApplicationExtensions
 
     internal static IServiceCollection AddPart(this IServiceCollection services, string part, bool needsMember)
     {
-        services.AddSingleton(new GossipApplicationPart(part, needsMember)).AddHostedService<OtherProgramWatch>().AddOptions<GossipOptions>()
+        services.AddSingleton(new GossipApplicationPart(part, needsMember)).AddHostedService<ProgramConflictMonitor>().AddOptions<GossipOptions>()
             .Validate(options => !needsMember || !options.Client, $"Only members of the cluster can use the {part}. Remove Gossip:Client.");
         return services;
     }

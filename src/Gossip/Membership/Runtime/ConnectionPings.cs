@@ -4,7 +4,7 @@ using Gossip.Wire;
 
 namespace Gossip.Runtime;
 
-/// <summary>Writes and recognizes the questions of a <see cref="SilenceWatch"/>. They are pings that nodes of all versions answer. Thread-safe.</summary>
+/// <summary>Writes and recognizes the questions of a <see cref="SilenceMonitor"/>. They are pings that nodes of all versions answer. Thread-safe.</summary>
 internal sealed class ConnectionPings(PumpLinks links, NodeIdentity identity, Feed<ClusterView> views)
 {
     /// <inheritdoc cref="ITransportSink.FindSilentPeer"/>

@@ -31,7 +31,7 @@ internal interface INodeContext
     /// <inheritdoc cref="SeedRetry.LastFailure"/>
     JoinResult? LastFailedJoin { get; }
 
-    /// <inheritdoc cref="SeedCensus.FindSilentHalf"/>
+    /// <inheritdoc cref="SeedStatus.FindSilentHalf"/>
     IReadOnlyList<string> SilentSeeds => [];
 
     /// <inheritdoc cref="Swim.TableAges.GetLowestAge"/>

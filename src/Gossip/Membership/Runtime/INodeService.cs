@@ -11,7 +11,7 @@ namespace Gossip.Runtime;
 /// </summary>
 internal interface INodeService
 {
-    /// <summary>The kind of the packets that the <see cref="PacketSwitch"/> passes to this service, or null.</summary>
+    /// <summary>The kind of the packets that the <see cref="PacketDispatcher"/> passes to this service, or null.</summary>
     PacketKind? Packets => null;
 
     /// <summary>Whether a thread works for the service, or is about to. A virtual clock does not advance while this is true.</summary>
@@ -60,7 +60,7 @@ internal interface INodeService
     {
     }
 
-    /// <summary>Frees the state of <see cref="PastClients"/>. They may still return, so the numbers that detect their duplicates must stay.</summary>
+    /// <summary>Frees the state of <see cref="ClientExpiry"/>. They may still return, so the numbers that detect their duplicates must stay.</summary>
     void Forget(IReadOnlySet<NodeInstance> nodes)
     {
     }

@@ -47,7 +47,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
             Failed = Fail,
         };
         _transport.Targets = new DatagramTargets(time, Pump.OnDatagramsUsed);
-        Add(new PastClients(Pump.Links, views, time, Forget));
+        Add(new ClientExpiry(Pump.Links, views, time, Forget));
         if (setup.Engine.IsClient)
         {
             Add(new ConnectionChecks(_transport, views, time));
@@ -62,7 +62,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         {
             WarnsOnlyAfterGrace = setup.WarnsOfSeedsOnlyAfterGrace,
         };
-        Entry = new ClusterEntry(Pump, Joiner, Seeds, setup.Engine.Timing.JoinTimeout, time, logger);
+        Entry = new ClusterJoiner(Pump, Joiner, Seeds, setup.Engine.Timing.JoinTimeout, time, logger);
         Generations = new Generations(_setup, Identity, Pump, time, logger);
     }
 
@@ -76,7 +76,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     public SeedRetry Seeds { get; }
 
-    public ClusterEntry Entry { get; }
+    public ClusterJoiner Entry { get; }
 
     public Generations Generations { get; }
 
@@ -126,7 +126,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>Makes the node yield if another process has its id. Called before <see cref="StartAsync"/>.</summary>
     /// <param name="grounds">What the node knows of its directory.</param>
     /// <param name="yield">Called once if the node must not run. Gets the error.</param>
-    public ClaimDriver OpenClaim(ClaimGrounds grounds, Func<IdentityClaim, Exception> yield)
+    public ClaimDriver OpenClaim(ClaimEvidence grounds, Func<IdentityClaim, Exception> yield)
     {
         _setup.Engine.Claim.Open(grounds, SeededRandom.Mix(_setup.Engine.RandomSeed));
         Claim = new ClaimDriver(_setup.Engine.Claim, yield, Pump, _setup.Engine.Timing, _time, _logger);
@@ -138,7 +138,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
     {
         await Seeds.PollProvidersAsync(cancellationToken).ConfigureAwait(false);
         Pump.Start();
-        _transport.Start(new PacketSwitch(Pump, _transport, Identity, Views, _report, Services));
+        _transport.Start(new PacketDispatcher(Pump, _transport, Identity, Views, _report, Services));
         await Pump.CallAsync(
             (engine, now) =>
             {

@@ -16,7 +16,7 @@ internal sealed class RoutingSnapshot
         Unfound = [];
     }
 
-    public RoutingSnapshot(ClusterView view, RoutingSnapshot byGossip, Dictionary<NodeId, RoutingState> silos, ImmutableArray<UnfoundSilo> unfound)
+    public RoutingSnapshot(ClusterView view, RoutingSnapshot byGossip, Dictionary<NodeId, RoutingState> silos, ImmutableArray<UndiscoveredSilo> unfound)
     {
         View = view;
         ByGossip = byGossip;
@@ -32,7 +32,7 @@ internal sealed class RoutingSnapshot
     public RoutingSnapshot ByGossip { get; }
 
     /// <summary>The active silos without a known node, ordered by id. Each may have any tag, so no send to a group succeeds.</summary>
-    public ImmutableArray<UnfoundSilo> Unfound { get; }
+    public ImmutableArray<UndiscoveredSilo> Unfound { get; }
 
     public bool HasSilos => _silos is not null;
 
@@ -50,7 +50,7 @@ internal sealed class RoutingSnapshot
 
     public RoutingState StateOf(NodeInstance node) => View.Find(node.Id) is { } member && member.Instance == node ? StateOf(member) : default;
 
-    public UnfoundSilo? FindUnfound(NodeId id)
+    public UndiscoveredSilo? FindUnfound(NodeId id)
     {
         foreach (var silo in Unfound)
         {

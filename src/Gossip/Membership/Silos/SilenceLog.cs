@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Silos;
 
 /// <summary>Logs each <see cref="SilentSilo"/> once for each silence. Thread-safe.</summary>
-internal sealed partial class SilenceLog(INodeContext node, SiloRoster roster)
+internal sealed partial class SilenceLog(INodeContext node, SiloDirectory roster)
 {
     /// <summary>
     /// Orleans declares a crashed silo dead within this time of gossip's verdict, and clients learn of that. Then there is nothing to explain.

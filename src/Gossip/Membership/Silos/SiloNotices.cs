@@ -15,7 +15,7 @@ internal delegate Task NoticeSender(NodeInstance to, SiloNotice notice, Cancella
 /// Tells all members, and through them their clients, before this silo begins to serve or stops. Gossip and Orleans' membership would tell them only
 /// afterwards, and a message in between would miss a serving silo, or wait for a stopped one.
 /// </summary>
-internal sealed class SiloNotices(INodeContext node, SiloRoster roster, ISubscriptionExchange subscriptions, NoticeSender send)
+internal sealed class SiloNotices(INodeContext node, SiloDirectory roster, ISubscriptionExchange subscriptions, NoticeSender send)
 {
     /// <summary>The silos whose tags this client has requested. Each member forwards a notice, and one request is enough.</summary>
     private readonly ConcurrentDictionary<NodeInstance, bool> _requested = new();

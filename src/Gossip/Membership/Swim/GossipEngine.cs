@@ -19,7 +19,7 @@ internal sealed class GossipEngine
     private readonly LocalMetadata _localMetadata;
     private readonly JoinRequester _join;
     private readonly LeaveProtocol _leave;
-    private readonly Introduction _introduction;
+    private readonly JoinCompletion _introduction;
     private readonly Broadcasts _broadcasts;
     private readonly BroadcastWindow _window;
     private readonly BroadcastRepair _repair;
@@ -44,7 +44,7 @@ internal sealed class GossipEngine
         var broadcastTiming = new BroadcastTiming(options.Timing, options.BroadcastWindow);
         _window = new BroadcastWindow(options.BroadcastWindow, options.MaxBroadcastBytes, options.BroadcastCounters);
         _repair = new BroadcastRepair(_context, _window, broadcastTiming);
-        _introduction = new Introduction(_context);
+        _introduction = new JoinCompletion(_context);
         var compatibility = new JoinCompatibility(_context);
         _join = new JoinRequester(_context, compatibility, _rules, _detector, OnAdmitted);
         var responder = new JoinResponder(_context, compatibility, _detector, _join);
@@ -324,7 +324,7 @@ internal sealed class GossipEngine
     {
         _context.Now = now;
         var edits = previous._context.Self.Metadata.ToChanges();
-        _localMetadata.Change([.. edits.Where(static edit => edit is not { Kind: MetadataKind.System, Key: TableRivalry.MetadataKey })]);
+        _localMetadata.Change([.. edits.Where(static edit => edit is not { Kind: MetadataKind.System, Key: TableConflict.MetadataKey })]);
         _announcer.SetTable(previous._context.Guard.Own);
     }
 

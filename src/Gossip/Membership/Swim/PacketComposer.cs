@@ -82,7 +82,7 @@ internal sealed class PacketComposer(EngineContext context)
 
     public void SendFrame(ref WireWriter writer, in NodeEndpoint to) => Send(ref writer, TransmitPath.Stream, to);
 
-    /// <summary>Sends a frame without a <see cref="TableMark"/>, so that a node with another table accepts it too.</summary>
+    /// <summary>Sends a frame without a <see cref="TableIdTag"/>, so that a node with another table accepts it too.</summary>
     public void SendUnmarkedFrame(ref WireWriter writer, in NodeEndpoint to) => context.Outbox.Commit(TransmitPath.Stream, to, 0, writer.Position);
 
     public void Send(ref WireWriter writer, TransmitPath path, in NodeEndpoint to)

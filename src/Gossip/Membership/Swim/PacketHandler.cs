@@ -16,7 +16,7 @@ internal sealed class PacketHandler(
     JoinRequester joinRequester,
     JoinResponder joinResponder,
     LeaveProtocol leave,
-    Introduction introduction,
+    JoinCompletion introduction,
     Broadcasts broadcasts,
     BroadcastRepair repair,
     ClientContact contact,
@@ -50,7 +50,7 @@ internal sealed class PacketHandler(
 
         context.Table.TryFind(header.Sender.Id, out var sender);
         var isInside = context.Options.IsClient || (sender is { IsPresent: true } && sender.Instance == header.Sender);
-        var outside = isInside ? default : OutsidePacket.Read(body);
+        var outside = isInside ? default : NonMemberPacket.Read(body);
         if (outside.Mark is { } mark && !Admit(mark, outside, header, source, sender, body))
         {
             return;
@@ -83,9 +83,9 @@ internal sealed class PacketHandler(
 
     private static bool IsForEngine(PacketKind kind, in PacketSource source) => kind == PacketKind.Control || (kind == PacketKind.Bypass && source.IsStream);
 
-    /// <summary>Whether a datagram was too full for a <see cref="TableMark"/>. Only a view exchange then shows if its sender has another table.</summary>
-    private bool MayHideOtherTable(in OutsidePacket packet, int length) =>
-        packet.Mark is null && context.Guard.Mark is not null && length + TableMark.MaxSize > context.Options.MaxDatagramSize;
+    /// <summary>Whether a datagram was too full for a <see cref="TableIdTag"/>. Only a view exchange then shows if its sender has another table.</summary>
+    private bool MayHideOtherTable(in NonMemberPacket packet, int length) =>
+        packet.Mark is null && context.Guard.Mark is not null && length + TableIdTag.MaxSize > context.Options.MaxDatagramSize;
 
     private void DispatchAll(ReadOnlySpan<byte> body, in PacketHeader header, in PacketSource source, Member? sender, bool acceptsOnlyPings)
     {
@@ -112,7 +112,7 @@ internal sealed class PacketHandler(
     }
 
     /// <summary>Whether a packet from outside the view, which names a table, is handled like any other. See <see cref="TableGuard"/>.</summary>
-    private bool Admit(TableMark mark, in OutsidePacket packet, in PacketHeader header, in PacketSource source, Member? sender, ReadOnlySpan<byte> body)
+    private bool Admit(TableIdTag mark, in NonMemberPacket packet, in PacketHeader header, in PacketSource source, Member? sender, ReadOnlySpan<byte> body)
     {
         if (context.Guard.IsForeign(mark))
         {
@@ -133,7 +133,7 @@ internal sealed class PacketHandler(
         return packet.IsJoin || !isStarting;
     }
 
-    private void HandleJoinOnly(in PacketHeader header, in PacketSource source, ReadOnlySpan<byte> body, TableMark? otherTable = null)
+    private void HandleJoinOnly(in PacketHeader header, in PacketSource source, ReadOnlySpan<byte> body, TableIdTag? otherTable = null)
     {
         var reader = new WireReader(body);
         while (source.IsStream && reader.Next())
@@ -213,7 +213,7 @@ internal sealed class PacketHandler(
             case MessageKind.JoinReply when source.IsStream:
                 OnJoinReply(body, header);
                 break;
-            case MessageKind.TableMark when TableMark.TryRead(body, out var mark):
+            case MessageKind.TableIdTag when TableIdTag.TryRead(body, out var mark):
                 context.Guard.OnMark(mark, header.Sender);
                 break;
             case MessageKind.ContactSuspicion when ContactSuspicion.TryRead(body, out var suspicion):
@@ -362,7 +362,7 @@ internal sealed class PacketHandler(
         context.Packets.Reply(ref writer, source, sender);
     }
 
-    private void OnJoinReply(ReadOnlySpan<byte> body, in PacketHeader header, TableMark? otherTable = null)
+    private void OnJoinReply(ReadOnlySpan<byte> body, in PacketHeader header, TableIdTag? otherTable = null)
     {
         if (!JoinMessage.TryRead(body, out var reply))
         {

@@ -27,7 +27,7 @@ internal sealed class CompleteSeeds(IReadOnlyList<string> configured, SeedSource
             catch (SeedUnresolvableException e)
             {
                 var cause = e.InnerException?.Message.TrimEnd('.') ?? "no address of this node's IP version";
-                throw new LookupException($"'{seed}' does not resolve ({cause}). {KubernetesAdvice.Service}", e);
+                throw new LookupException($"'{seed}' does not resolve ({cause}). {KubernetesHints.Service}", e);
             }
         }
 

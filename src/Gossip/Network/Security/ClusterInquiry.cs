@@ -87,7 +87,7 @@ internal sealed class ClusterInquiry(
         var ring = keys.Ring;
         Span<byte> opened = stackalloc byte[PacketSize];
         if (header.ClusterHash != ClusterHash || packet.Length != PacketSize + SealFormat.Overhead
-            || _opener.Open(ring, header, packet, opened) != SealVerdict.Opened)
+            || _opener.Open(ring, header, packet, opened) != DecryptResult.Opened)
         {
             return false;
         }

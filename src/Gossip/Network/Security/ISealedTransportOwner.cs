@@ -8,7 +8,7 @@ namespace Gossip.Security;
 internal interface ISealedTransportOwner
 {
     /// <summary>Called when a packet was dropped because it could not be decrypted. Replayed packets are not reported.</summary>
-    void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId);
+    void OnRefused(in NodeEndpoint from, DecryptResult verdict, byte keyId);
 
     /// <summary>
     /// Called when this node and the node at a dialled endpoint cannot read each other's packets. The evidence is an unauthenticated packet, which anyone can

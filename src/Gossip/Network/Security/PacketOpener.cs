@@ -3,7 +3,7 @@ using Gossip.Wire;
 namespace Gossip.Security;
 
 /// <summary>The result of opening (authenticating and decrypting) a received packet.</summary>
-internal enum SealVerdict
+internal enum DecryptResult
 {
     Opened = 0,
 
@@ -50,7 +50,7 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
     public int WindowCount => _sessions.WindowCount;
 
     /// <summary>Opens a packet. <paramref name="destination"/> may be <see cref="SealFormat.Overhead"/> bytes shorter than the packet.</summary>
-    public SealVerdict Open(KeyRing ring, in PacketHeader header, ReadOnlySpan<byte> packet, Span<byte> destination)
+    public DecryptResult Open(KeyRing ring, in PacketHeader header, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         if (ring != _ring)
         {
@@ -61,22 +61,22 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
 
         if (header.KeyId == 0)
         {
-            return SealVerdict.Unsealed;
+            return DecryptResult.Unsealed;
         }
 
         if (ring.Find(header.KeyId) is not { } key)
         {
-            return SealVerdict.UnknownKey;
+            return DecryptResult.UnknownKey;
         }
 
         if (packet.Length < SealFormat.MinSize)
         {
-            return SealVerdict.BadTag;
+            return DecryptResult.BadTag;
         }
 
         var id = new SealSessionId(key.Fingerprint, header.Sender, SealFormat.ReadBootNumber(packet));
-        var verdict = _sessions.Find(id)?.Open(scope, path, key, packet, destination) ?? SealVerdict.Evicted;
-        return verdict == SealVerdict.Evicted ? OpenWithoutSession(key, id, packet, destination) : verdict;
+        var verdict = _sessions.Find(id)?.Open(scope, path, key, packet, destination) ?? DecryptResult.Evicted;
+        return verdict == DecryptResult.Evicted ? OpenWithoutSession(key, id, packet, destination) : verdict;
     }
 
     /// <inheritdoc cref="SealSession.Shrink"/>
@@ -88,13 +88,13 @@ internal sealed class PacketOpener(SealScope scope, SealPath path, int maxSessio
     /// Opens a packet from a sender that has no session yet. The session is created only after the packet is authenticated, which proves that the sender has
     /// the key.
     /// </summary>
-    private SealVerdict OpenWithoutSession(RingKey key, in SealSessionId id, ReadOnlySpan<byte> packet, Span<byte> destination)
+    private DecryptResult OpenWithoutSession(RingKey key, in SealSessionId id, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         var cipher = scope.Derive(key, path, id.Sender, id.BootNumber);
         if (!cipher.TryOpen(scope, packet, destination))
         {
             cipher.Dispose();
-            return SealVerdict.BadTag;
+            return DecryptResult.BadTag;
         }
 
         var session = new SealSession(id, cipher, path == SealPath.Datagram ? DatagramWindow : StreamWindow);

@@ -12,20 +12,20 @@ internal sealed class SealCounters
     public Counter BadTag;
     public Counter Replayed;
 
-    public void Count(SealVerdict verdict)
+    public void Count(DecryptResult verdict)
     {
         switch (verdict)
         {
-            case SealVerdict.Opened:
+            case DecryptResult.Opened:
                 Opened.Add();
                 break;
-            case SealVerdict.Unsealed:
+            case DecryptResult.Unsealed:
                 Unsealed.Add();
                 break;
-            case SealVerdict.UnknownKey:
+            case DecryptResult.UnknownKey:
                 UnknownKey.Add();
                 break;
-            case SealVerdict.Replay:
+            case DecryptResult.Replay:
                 Replayed.Add();
                 break;
             default:

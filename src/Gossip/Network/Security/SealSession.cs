@@ -36,22 +36,22 @@ internal sealed class SealSession(SealSessionId id, SealCipher cipher, int windo
     }
 
     /// <summary>Decrypts a packet, and only then marks it as seen. A packet that fails authentication must not move the replay window.</summary>
-    public SealVerdict Open(SealScope scope, SealPath path, RingKey key, ReadOnlySpan<byte> packet, Span<byte> destination)
+    public DecryptResult Open(SealScope scope, SealPath path, RingKey key, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         lock (_gate)
         {
             if (_disposed)
             {
-                return SealVerdict.Evicted;
+                return DecryptResult.Evicted;
             }
 
             _cipher ??= scope.Derive(key, path, id.Sender, id.BootNumber);
-            return _cipher.TryOpen(scope, packet, destination) ? MarkLocked(packet) : SealVerdict.BadTag;
+            return _cipher.TryOpen(scope, packet, destination) ? MarkLocked(packet) : DecryptResult.BadTag;
         }
     }
 
     /// <summary>Marks a packet as seen. The caller has already authenticated and decrypted it.</summary>
-    public SealVerdict Mark(ReadOnlySpan<byte> packet)
+    public DecryptResult Mark(ReadOnlySpan<byte> packet)
     {
         lock (_gate)
         {
@@ -94,15 +94,15 @@ internal sealed class SealSession(SealSessionId id, SealCipher cipher, int windo
         }
     }
 
-    private SealVerdict MarkLocked(ReadOnlySpan<byte> packet)
+    private DecryptResult MarkLocked(ReadOnlySpan<byte> packet)
     {
         var counter = SealFormat.Counter(packet);
         if (counter <= _seenUpTo)
         {
-            return SealVerdict.Replay;
+            return DecryptResult.Replay;
         }
 
         _window ??= new SequenceWindow(windowSize);
-        return _window.TryMark(counter) ? SealVerdict.Opened : SealVerdict.Replay;
+        return _window.TryMark(counter) ? DecryptResult.Opened : DecryptResult.Replay;
     }
 }

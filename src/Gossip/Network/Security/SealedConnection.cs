@@ -32,7 +32,7 @@ internal sealed class SealedConnection(SealedTransport owner, ITransportConnecti
 
     public bool IsMarked => inner.IsMarked;
 
-    public RemoteEnding Ending => inner.Ending;
+    public RemoteCloseKind Ending => inner.Ending;
 
     public bool IsReplaced => inner.IsReplaced;
 

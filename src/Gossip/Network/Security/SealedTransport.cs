@@ -174,11 +174,11 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
 
         using var buffer = new RentedBuffer(packet.Length);
         var verdict = Open(_datagramOpener, ring, header, packet, buffer.Bytes);
-        if (verdict == SealVerdict.Opened)
+        if (verdict == DecryptResult.Opened)
         {
             Sink.OnDatagram(from, buffer.Bytes.AsSpan(0, packet.Length - SealFormat.Overhead));
         }
-        else if (verdict != SealVerdict.Replay)
+        else if (verdict != DecryptResult.Replay)
         {
             _owner.OnRefused(from, verdict, header.KeyId);
         }
@@ -210,7 +210,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         using var buffer = new RentedBuffer(packet.Length);
         var overtakes = PacketHeader.Overtakes(packet.Span);
         var verdict = Open(overtakes ? _datagramOpener : _streamOpener, ring, header, packet.Span, buffer.Bytes);
-        if (verdict == SealVerdict.Opened)
+        if (verdict == DecryptResult.Opened)
         {
             sealedConnection.IsTrusted = true;
             await Sink.OnFrameAsync(sealedConnection, buffer.Bytes.AsMemory(0, packet.Length - SealFormat.Overhead), cancellationToken).ConfigureAwait(false);
@@ -225,7 +225,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         }
         else
         {
-            if (verdict != SealVerdict.Replay)
+            if (verdict != DecryptResult.Replay)
             {
                 Refuse(sealedConnection, verdict, header);
             }
@@ -315,7 +315,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         return buffer.AsMemory(0, sealer.Seal(key, packet, buffer));
     }
 
-    private SealVerdict Open(PacketOpener opener, KeyRing ring, in PacketHeader header, ReadOnlySpan<byte> packet, Span<byte> destination)
+    private DecryptResult Open(PacketOpener opener, KeyRing ring, in PacketHeader header, ReadOnlySpan<byte> packet, Span<byte> destination)
     {
         var verdict = opener.Open(ring, header, packet, destination);
         Counters.Count(verdict);
@@ -345,7 +345,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     /// Tells the peer that its frame was refused. The refusal is plaintext, because the two nodes share no key. It only echoes the refused frame's header, so
     /// an attacker learns nothing about this node, and receives no more bytes than it sent.
     /// </summary>
-    private void Refuse(SealedConnection connection, SealVerdict verdict, in PacketHeader refused)
+    private void Refuse(SealedConnection connection, DecryptResult verdict, in PacketHeader refused)
     {
         _owner.OnRefused(connection.RemoteEndpoint, verdict, refused.KeyId);
         TryReportMismatch(connection);

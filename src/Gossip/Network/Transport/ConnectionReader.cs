@@ -5,7 +5,7 @@ namespace Gossip.Transport;
 /// <summary>Reads the frames of a connection within the receive budget, and passes them to the sink in order.</summary>
 internal sealed class ConnectionReader(StreamConnection connection, ConnectionActivity activity, ConnectionTable table)
 {
-    private readonly ReceiveRoom _room = new(table.Budget, table.Options.Scheduler);
+    private readonly ReceiveBufferLease _room = new(table.Budget, table.Options.Scheduler);
     private bool _hasReceivedFrame;
     private bool _isHandlingFrame;
 

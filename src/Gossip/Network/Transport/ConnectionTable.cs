@@ -4,7 +4,7 @@ namespace Gossip.Transport;
 
 /// <summary>
 /// Tracks a node's connections, and selects one connection per peer for outgoing frames. The first connection that was dialled to the peer, or bound to it,
-/// is selected. When that connection ends or stays silent (<see cref="SilenceWatch"/>), another connection to the same peer replaces it.
+/// is selected. When that connection ends or stays silent (<see cref="SilenceMonitor"/>), another connection to the same peer replaces it.
 /// </summary>
 internal sealed class ConnectionTable(ITransportSink sink, TransportOptions options, TransportCounters counters)
 {

@@ -98,7 +98,7 @@ internal interface ITransportConnection
     bool IsMarked => false;
 
     /// <summary>How the other side has ended the connection. Read it after <see cref="ITransportSink.OnDisconnected"/>.</summary>
-    RemoteEnding Ending => RemoteEnding.None;
+    RemoteCloseKind Ending => RemoteCloseKind.None;
 
     /// <summary>Whether another connection has taken the place of this one. Its end then says nothing about the peer.</summary>
     bool IsReplaced => false;

@@ -188,7 +188,7 @@ internal sealed class SocketTransport : ITransport
         await _stop.CancelAsync().ConfigureAwait(false);
         if (_listener is not null)
         {
-            Watcher.Close(_listener);
+            EventLoop.Close(_listener);
         }
 
         await _loops.ConfigureAwait(false);

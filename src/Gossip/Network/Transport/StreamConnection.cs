@@ -26,7 +26,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     private readonly CancellationTokenSource _stop = new();
     private object _peer = dialled;
     private Exception? _error;
-    private SilenceWatch? _watch;
+    private SilenceMonitor? _watch;
     private ConnectionReader? _reader; // null until the link is established
     private volatile bool _isReplaced;
     private volatile bool _isStopped;
@@ -52,7 +52,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public bool IsMarked { get; private set; }
 
-    public RemoteEnding Ending { get; private set; }
+    public RemoteCloseKind Ending { get; private set; }
 
     public bool IsAccepted => Dialled.IsNone;
 
@@ -65,7 +65,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public bool IsReplaced => _isReplaced;
 
-    public SilenceWatch Watch => _watch ?? CreateWatch();
+    public SilenceMonitor Watch => _watch ?? CreateWatch();
 
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
     public bool IsReceiving => Reader is { IsReceiving: true };
@@ -176,7 +176,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         else if (!isHandlingFrame && reader.HasStalledWithoutRoom())
         {
             _counters.Oversize.Add();
-            Close(new NoReceiveRoomException(table.Budget.Limit));
+            Close(new ReceiveBudgetException(table.Budget.Limit));
         }
         else if (reader.IsStranger && _activity.IsOpenFor(_options.FirstFrameTimeout))
         {
@@ -197,9 +197,9 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         _options.Scheduler.Cancel(_stop);
     }
 
-    private SilenceWatch CreateWatch()
+    private SilenceMonitor CreateWatch()
     {
-        Interlocked.CompareExchange(ref _watch, new SilenceWatch(this, table), null);
+        Interlocked.CompareExchange(ref _watch, new SilenceMonitor(this, table), null);
         return _watch;
     }
 
@@ -246,7 +246,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
         try
         {
             var isBetweenFrames = await Reader!.ReadToEndAsync(link, _stop.Token).ConfigureAwait(false);
-            Ending = RemoteEnding.Closed;
+            Ending = RemoteCloseKind.Closed;
             Close(isBetweenFrames ? null : new EndOfStreamException("The peer closed the connection in the middle of a frame."));
         }
         catch (OperationCanceledException) when (_isStopped)
@@ -262,7 +262,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
             if (error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionReset })
             {
-                Ending = RemoteEnding.Reset;
+                Ending = RemoteCloseKind.Reset;
             }
 
             Fail(error);

@@ -8,7 +8,7 @@ namespace Gossip.Transport;
 /// <summary>A TCP socket that keeps working while the thread pool is starved. One receive and one send can be in progress at the same time.</summary>
 /// <remarks>
 /// The socket never blocks, and the operations of .NET never move its bytes. A receive waits for a read of zero bytes, which completes on the thread pool and
-/// scales to many busy connections. If the <see cref="Watcher"/> sees twice that bytes have arrived for the same receive, a worker takes them instead, and
+/// scales to many busy connections. If the <see cref="EventLoop"/> sees twice that bytes have arrived for the same receive, a worker takes them instead, and
 /// so it goes on until the pool has caught up. All other waits are rare, and use the watcher alone.
 /// </remarks>
 internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem, IDisposable
@@ -51,11 +51,11 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
             Remote = NodeEndpoint.From((IPEndPoint)socket.RemoteEndPoint!);
             LocalPort = ((IPEndPoint)socket.LocalEndPoint!).Port;
             IsMarked = SegmentMark.IsOn(socket);
-            Watcher.Guard(socket, OnReadable);
+            EventLoop.Guard(socket, OnReadable);
         }
         catch
         {
-            Watcher.Close(socket);
+            EventLoop.Close(socket);
             throw;
         }
     }
@@ -71,7 +71,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     public static async ValueTask<WatchedSocket> ConnectAsync(NodeEndpoint target, bool isMarked, CancellationToken cancellationToken)
     {
         var endpoint = target.ToIPEndPoint();
-        var socket = QuickRefusal.CreateSocket(endpoint);
+        var socket = FailFastConnect.CreateSocket(endpoint);
         try
         {
             socket.Blocking = false;
@@ -95,12 +95,12 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
         }
         catch
         {
-            Watcher.Close(socket);
+            EventLoop.Close(socket);
             throw;
         }
     }
 
-    /// <summary>Accepts a connection. The listener must not block, and must be closed with <see cref="Watcher.Close"/>.</summary>
+    /// <summary>Accepts a connection. The listener must not block, and must be closed with <see cref="EventLoop.Close"/>.</summary>
     public static async ValueTask<Socket> AcceptAsync(Socket listener, CancellationToken cancellationToken)
     {
         while (!listener.Poll(TimeSpan.Zero, SelectMode.SelectRead))
@@ -159,7 +159,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
             // The connection has already ended.
         }
 
-        Watcher.Close(_socket);
+        EventLoop.Close(_socket);
         _emptyRead.Dispose();
         if (Volatile.Read(ref _isWaiting) != 0)
         {
@@ -185,11 +185,11 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
 
     private static async Task WaitForAnswerAsync(Socket socket, IPEndPoint target, CancellationToken cancellationToken)
     {
-        if (QuickRefusal.CanTest(target) && !socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
+        if (FailFastConnect.CanTest(target) && !socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
         {
-            using var grace = new CancellationTokenSource(QuickRefusal.Grace, Scheduler.OwnThreads.Time);
+            using var grace = new CancellationTokenSource(FailFastConnect.Grace, Scheduler.OwnThreads.Time);
             await WaitAsync(socket, SelectMode.SelectWrite, grace.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            QuickRefusal.ThrowIfClosed(socket, target);
+            FailFastConnect.ThrowIfClosed(socket, target);
         }
 
         await WaitAsync(socket, SelectMode.SelectWrite, cancellationToken).ConfigureAwait(false);
@@ -198,7 +198,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
     private static Task WaitAsync(Socket socket, SelectMode mode, CancellationToken cancellationToken)
     {
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Watcher.Notify(socket, mode, ready.SetResult);
+        EventLoop.Notify(socket, mode, ready.SetResult);
         return Strand.Current(Scheduler.OwnThreads).Resume(ready.Task, cancellationToken);
     }
 
@@ -274,7 +274,7 @@ internal sealed class WatchedSocket : IValueTaskSource<int>, IThreadPoolWorkItem
             // The read of an earlier wait serves this one too. It never ends while workers take the bytes first, so it cannot show that the pool is late.
             if (Volatile.Read(ref _isPoolLate))
             {
-                Watcher.Notify(_socket, SelectMode.SelectRead, _resume);
+                EventLoop.Notify(_socket, SelectMode.SelectRead, _resume);
             }
 
             return true;

@@ -10,18 +10,18 @@ namespace Gossip.Node;
 /// </summary>
 /// <param name="directory">The node's directory, or null.</param>
 /// <param name="table">The node's part of the table. It has not started.</param>
-internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost table)
+internal sealed class DirectoryClaim(ReplicaDirectory? directory, RegisterHost table)
 {
     /// <param name="place">Where the node runs now.</param>
     /// <param name="hasFixedSeeds">Whether the seeds are fixed. Only then does a new machine name suggest a copy: containers often change names.</param>
-    public ClaimGrounds ReadGrounds(NodePlace place, bool hasFixedSeeds)
+    public ClaimEvidence ReadGrounds(NodeLocation place, bool hasFixedSeeds)
     {
         if (directory is null || table.DurableStorage is not { } storage)
         {
-            return new ClaimGrounds(Guid.Empty, Rank: 0, IsNew: true);
+            return new ClaimEvidence(Guid.Empty, Rank: 0, IsNew: true);
         }
 
-        var grounds = new ClaimGrounds(storage.Id, Rank: 0, IsNew: !directory.HasTable)
+        var grounds = new ClaimEvidence(storage.Id, Rank: 0, IsNew: !directory.HasTable)
         {
             Openings = (ulong)directory.ActiveOpening,
             NewOpening = (ulong)table.Setup.OpenCount,
@@ -82,4 +82,4 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, AgreementHost 
 }
 
 /// <summary>Where a node runs. A copy of a machine has another address, and mostly another name.</summary>
-internal sealed record NodePlace(string Machine, string Advertised);
+internal sealed record NodeLocation(string Machine, string Advertised);

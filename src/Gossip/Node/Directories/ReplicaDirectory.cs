@@ -12,7 +12,7 @@ namespace Gossip.Node;
 /// <param name="Note">The note of the replica, if it has one.</param>
 /// <param name="Error">Why the replica cannot be used. It stops only the node that chooses this directory.</param>
 internal sealed record ReplicaDirectory(
-    string Path, int Number, bool IsInUse = false, ReplicaIdentity? Identity = null, ReplicaNote? Note = null, TableStoreException? Error = null)
+    string Path, int Number, bool IsInUse = false, ReplicaIdentity? Identity = null, ReplicaMetadata? Note = null, TableStoreException? Error = null)
 {
     private const string Prefix = "replica-";
     private const string TurnName = "replicas.lock";
@@ -24,17 +24,17 @@ internal sealed record ReplicaDirectory(
 
     public bool HasStorage => Identity is not null || Error is not null;
 
-    /// <summary>See <see cref="ReplicaNote.ActiveOpening"/>. Earlier releases did not note it, so each of their starts counts.</summary>
+    /// <summary>See <see cref="ReplicaMetadata.ActiveOpening"/>. Earlier releases did not note it, so each of their starts counts.</summary>
     public long ActiveOpening => Note is { ActiveOpening: > 0 } note ? note.ActiveOpening : Identity?.OpenCount ?? 0;
 
-    public bool HasTable => HasStorage && (Note ?? ReplicaNote.Assumed).HasTable;
+    public bool HasTable => HasStorage && (Note ?? ReplicaMetadata.Assumed).HasTable;
 
     /// <summary>
     /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A replica without a note, as 0.1 and 0.2
     /// leave it, may be one of them.
     /// </summary>
     public (bool IsUsable, bool HasTable, long Successions, long Epoch, bool IsVoter) Rank =>
-        (Identity is { IsOutdated: false }, HasTable, Note?.Successions ?? long.MaxValue, Note?.Epoch ?? 0, (Note ?? ReplicaNote.Assumed).IsVoter);
+        (Identity is { IsOutdated: false }, HasTable, Note?.Successions ?? long.MaxValue, Note?.Epoch ?? 0, (Note ?? ReplicaMetadata.Assumed).IsVoter);
 
     public static ReplicaDirectory At(string root, int number) =>
         new(number == 1 ? root : System.IO.Path.Combine(root, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number}")), number);
@@ -94,7 +94,7 @@ internal sealed record ReplicaDirectory(
         var examined = this with { IsInUse = lockFile is null };
         try
         {
-            return StorageDirectory.PeekIdentity(Path) is { } identity ? examined with { Identity = identity, Note = ReplicaNote.Load(Path) } : examined;
+            return StorageDirectory.PeekIdentity(Path) is { } identity ? examined with { Identity = identity, Note = ReplicaMetadata.Load(Path) } : examined;
         }
         catch (TableStoreException e) when (e.Failure is TableStoreFailure.Damaged or TableStoreFailure.TooNew)
         {

@@ -13,11 +13,11 @@ internal sealed class VoterNames
 {
     private readonly Lock _gate = new();
     private readonly INodeContext _node;
-    private readonly AgreementHost _table;
+    private readonly RegisterHost _table;
     private volatile string _all;
     private string? _announced; // null until the seeds were tried, which usually shows all voters
 
-    public VoterNames(INodeContext node, AgreementHost table, string stored)
+    public VoterNames(INodeContext node, RegisterHost table, string stored)
     {
         _node = node;
         _table = table;

@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>
 /// Reports whether the silo is active. Without this check, a web server in the same process could report readiness before the silo is active.
 /// </summary>
-internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, TableMode table, SplitWatch split) : IHealthCheck
+internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, TableMode table, SplitBrainMonitor split) : IHealthCheck
 {
     public const string Name = "gossip-silo";
 

@@ -53,7 +53,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         var host = services.GetService<IHostApplicationLifetime>();
         Stopping = host?.ApplicationStopping ?? CancellationToken.None;
         Supersession = new TableSupersession(host, logger);
-        UnrecordedStops = new UnrecordedStops(node, _options.Table?.DataDirectory, logger);
+        ShutdownMarkerStore = new ShutdownMarkerStore(node, _options.Table?.DataDirectory, logger);
     }
 
     public GossipNode Node { get; }
@@ -61,7 +61,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     /// <summary>Tracks whether the other members have replaced this silo's table with a successor table.</summary>
     public TableSupersession Supersession { get; }
 
-    public UnrecordedStops UnrecordedStops { get; }
+    public ShutdownMarkerStore ShutdownMarkerStore { get; }
 
     /// <summary>The silo of this process, or null in a tool that only uses the table.</summary>
     public SiloAddress? Silo { get; private set; }
@@ -190,7 +190,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     {
         _isListed = true;
         await StartAsync(cancellationToken).ConfigureAwait(false);
-        await _services.GetRequiredService<SplitGuard>().CheckMembersAsync(Node, cancellationToken).ConfigureAwait(false);
+        await _services.GetRequiredService<SplitBrainGuard>().CheckMembersAsync(Node, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task StartNodeAsync()
@@ -255,12 +255,12 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             _options.AdvertiseAddress = new IPEndPoint(address, 0).ToString(); // with the bound port
         }
 
-        var addresses = _services.GetRequiredService<AddressWatch>();
+        var addresses = _services.GetRequiredService<AddressMonitor>();
         addresses.ChecksSiloPorts = !_table.IsBeside;
         addresses.Start();
         if (setup.Mode.ReplacesAnother)
         {
-            await _services.GetRequiredService<SplitGuard>().CheckReplacedAsync(silo, Stopping).ConfigureAwait(false);
+            await _services.GetRequiredService<SplitBrainGuard>().CheckReplacedAsync(silo, Stopping).ConfigureAwait(false);
         }
 
         return setup;

@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Chooses the address that a silo without a database advertises. Pure. docs/internals/silos.md has its table.</summary>
 /// <param name="given">What the application has told Orleans.</param>
 /// <param name="machine">The machine, and the names that it resolves.</param>
-internal sealed class SiloAddressRule(GivenEndpoints given, ISiloMachine machine)
+internal sealed class SiloAddressRule(ConfiguredEndpoints given, ISiloMachine machine)
 {
     /// <summary>Whether the application has named the address. Nothing else then counts.</summary>
     public bool IsNamed => given.Address is { } address

@@ -87,7 +87,7 @@ internal sealed class SiloEndpoints(
             return new(AddressSource.Pod, options.AdvertisedIPAddress is null ? address : null);
         }
 
-        var rule = new SiloAddressRule(GivenEndpoints.Read(options, setups), machine);
+        var rule = new SiloAddressRule(ConfiguredEndpoints.Read(options, setups), machine);
         if (rule.IsNamed)
         {
             return new(AddressSource.Application);

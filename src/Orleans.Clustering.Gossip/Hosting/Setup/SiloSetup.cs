@@ -33,12 +33,12 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
         return Resolve(
             services.GetRequiredService<TableMode>(),
             services.GetRequiredService<SiloEndpoints>().Choice ?? new AddressChoice(AddressSource.Application),
-            new GivenEndpoints(endpoints.AdvertisedIPAddress, endpoints.SiloListeningEndpoint is { } listener ? [listener.Address] : []),
+            new ConfiguredEndpoints(endpoints.AdvertisedIPAddress, endpoints.SiloListeningEndpoint is { } listener ? [listener.Address] : []),
             services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value,
             services.GetRequiredService<ISiloMachine>());
     }
 
-    public static SiloSetup Resolve(TableMode mode, AddressChoice choice, GivenEndpoints final, GossipOptions node, ISiloMachine machine)
+    public static SiloSetup Resolve(TableMode mode, AddressChoice choice, ConfiguredEndpoints final, GossipOptions node, ISiloMachine machine)
     {
         var silo = final.Address ?? IPAddress.Loopback;
         var setup = new SiloSetup(mode, choice.Source, silo);

@@ -16,7 +16,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, SafeLo
     /// <summary>The polling interval while gossip's view differs from the last copy of Orleans' membership.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
-    private readonly CopyFailures _failures = new(TimeProvider.System);
+    private readonly DatabaseFallbackRule _failures = new(TimeProvider.System);
     private volatile (SiloAddress Address, SiloStatus Status)[] _silos = [];
     private volatile Dictionary<SiloAddress, string>? _gossipAddresses;
     private long _readAt;
@@ -33,7 +33,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, SafeLo
 
     private GossipNode Node => field ??= services.GetRequiredService<GossipNode>();
 
-    private MembershipCopies Copies => field ??= services.GetRequiredService<MembershipCopies>();
+    private MembershipFetcher Copies => field ??= services.GetRequiredService<MembershipFetcher>();
 
     public ValueTask<IReadOnlyList<string>> GetSeedsAsync(CancellationToken cancellationToken) =>
         new(GossipPorts.SeedsOf(_silos, Node, services.GetRequiredService<IOptions<GossipClusteringOptions>>().Value, _gossipAddresses));

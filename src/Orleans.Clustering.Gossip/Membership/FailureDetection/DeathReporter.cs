@@ -10,7 +10,7 @@ using Member = Gossip.ClusterMember;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// Reports dead silos to Orleans. Each silo that gossip suspects gets a <see cref="SuspectWatch"/>, which gathers the evidence. The <see cref="DeathRule"/>
+/// Reports dead silos to Orleans. Each silo that gossip suspects gets a <see cref="SuspectMonitor"/>, which gathers the evidence. The <see cref="DeathRule"/>
 /// judges that evidence, and the <see cref="VoteWriter"/> casts the vote.
 /// </summary>
 internal sealed partial class DeathReporter(
@@ -22,7 +22,7 @@ internal sealed partial class DeathReporter(
     private bool MayVote =>
         options.Value.DeathVotes != DeathVotes.None && services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.LivenessEnabled;
 
-    /// <inheritdoc cref="SuspectWatch.RunAsync"/>
+    /// <inheritdoc cref="SuspectMonitor.RunAsync"/>
     internal async Task ReportAsync(IClusterMembershipService membership, Member suspect, SiloAddress address)
     {
         if (!MayVote)
@@ -59,7 +59,7 @@ internal sealed partial class DeathReporter(
     protected override Task RunAsync()
     {
         var membership = services.GetRequiredService<IClusterMembershipService>();
-        return SuspectWatch.WatchAllAsync(silo.Node, WatchAsync, Stopping);
+        return SuspectMonitor.WatchAllAsync(silo.Node, WatchAsync, Stopping);
 
         Task WatchAsync(Member suspect) =>
             SiloAddressMetadata.SiloOf(suspect) is { } address ? ReportAsync(membership, suspect, address) : Task.CompletedTask;
@@ -115,7 +115,7 @@ internal sealed partial class DeathReporter(
     private partial void LogFailed(Exception error, SiloAddress silo);
 
     private sealed class Watch(DeathReporter reporter, SiloNode silo, IClusterMembershipService membership, Member suspect, SiloAddress address)
-        : SuspectWatch(silo.Node, suspect, reporter.Timeouts, TimeProvider.System)
+        : SuspectMonitor(silo.Node, suspect, reporter.Timeouts, TimeProvider.System)
     {
         protected override bool IsPending => membership.CurrentSnapshot.Members.TryGetValue(address, out var member) && member.Status != SiloStatus.Dead;
 
@@ -125,7 +125,7 @@ internal sealed partial class DeathReporter(
 
         protected override bool IsSameSilo(Member successor) => address.Equals(SiloAddressMetadata.SiloOf(successor));
 
-        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        protected override Task<PortProbeResult> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
             SiloPortCheck.CheckAsync(SiloPortCheck.EndpointsOf(address, Suspect), timeout, cancellationToken);
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => reporter.HasMajorityAsync(membership.CurrentSnapshot);

@@ -29,73 +29,73 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     private static readonly TimeSpan TimeoutAfterProof = TimeSpan.FromMilliseconds(400);
 
     private readonly SilenceClock _silence = new(timeouts.IgnoresPorts);
-    private PortAnswer _ports = PortAnswer.None;
+    private PortProbeResult _ports = PortProbeResult.None;
     private int _steps;
 
     /// <summary>The time from the beginning of this step to that of the next one. It doubles with each quick step, up to a whole step.</summary>
     public TimeSpan Pause => Step / (1 << Math.Max(0, QuickSteps - _steps));
 
-    private bool Accepts => _ports is PortAnswer.Accepting or PortAnswer.Mixed;
+    private bool Accepts => _ports is PortProbeResult.Accepting or PortProbeResult.Mixed;
 
     private bool ShowsLife => Accepts && !timeouts.IgnoresPorts;
 
-    public static TimeSpan TimeoutOfPorts(in Sighting seen) => seen.IsProofDirect ? TimeoutAfterProof : ConnectTimeout;
+    public static TimeSpan TimeoutOfPorts(in SuspectSnapshot seen) => seen.IsProofDirect ? TimeoutAfterProof : ConnectTimeout;
 
     /// <summary>Gets the report that the evidence allows at this moment.</summary>
-    public DeathReport Decide(TimeSpan now, in Sighting seen) => Judge(now, seen) switch
+    public DeathReport Decide(TimeSpan now, in SuspectSnapshot seen) => Judge(now, seen) switch
     {
-        DeathFinding.EndedAndUnlisted => DeathReport.Declaration,
-        DeathFinding.Ended => DeathReport.Vote,
-        DeathFinding.SilentAndUnlisted => DeathReport.Declaration,
-        DeathFinding.Silent => DeathReport.Vote,
+        DeathReason.EndedAndUnlisted => DeathReport.Declaration,
+        DeathReason.Ended => DeathReport.Vote,
+        DeathReason.SilentAndUnlisted => DeathReport.Declaration,
+        DeathReason.Silent => DeathReport.Vote,
         _ => DeathReport.None,
     };
 
     /// <summary>Finds the first row of the manual's table that applies.</summary>
-    public DeathFinding Judge(TimeSpan now, in Sighting seen)
+    public DeathReason Judge(TimeSpan now, in SuspectSnapshot seen)
     {
         if (HasEnded(seen))
         {
-            return seen.IsUnlisted ? DeathFinding.EndedAndUnlisted : DeathFinding.Ended;
+            return seen.IsUnlisted ? DeathReason.EndedAndUnlisted : DeathReason.Ended;
         }
 
         if (!WatchesSilence(seen))
         {
-            return DeathFinding.LeftToOrleans;
+            return DeathReason.LeftToOrleans;
         }
 
         if (ShowsLife)
         {
-            return DeathFinding.Accepting;
+            return DeathReason.Accepting;
         }
 
         if (ReporterMayBeCutOff(seen))
         {
-            return DeathFinding.ReporterMayBeCutOff;
+            return DeathReason.ReporterMayBeCutOff;
         }
 
         if (!seen.IsDead || !_silence.IsConfirmed(now))
         {
-            return DeathFinding.Unconfirmed;
+            return DeathReason.Unconfirmed;
         }
 
         var allowed = seen.IsUnlisted ? timeouts.OfUnlisted : timeouts.OfSilence;
         if (allowed is null || _silence.Total < allowed)
         {
-            return DeathFinding.Waiting;
+            return DeathReason.Waiting;
         }
 
-        return seen.IsUnlisted ? DeathFinding.SilentAndUnlisted : DeathFinding.Silent;
+        return seen.IsUnlisted ? DeathReason.SilentAndUnlisted : DeathReason.Silent;
     }
 
-    public bool NeedsPorts(in Sighting seen)
+    public bool NeedsPorts(in SuspectSnapshot seen)
     {
         var mayReport = seen.IsEndProven || seen.IsUnlisted || WatchesSilence(seen);
         var isDue = !Accepts || _steps <= QuickSteps || _steps % (StepsPerCheck * (turn + 1)) == 0;
         return mayReport && isDue;
     }
 
-    public void OnPorts(PortAnswer answer)
+    public void OnPorts(PortProbeResult answer)
     {
         _ports = answer;
         if (ShowsLife)
@@ -105,7 +105,7 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     }
 
     /// <summary>Whether this step counts as silence, provided that this silo reaches a majority.</summary>
-    public bool IsSilence(in Sighting seen)
+    public bool IsSilence(in SuspectSnapshot seen)
     {
         if (HasEnded(seen) || !WatchesSilence(seen))
         {
@@ -117,7 +117,7 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     }
 
     /// <summary>Ends a step, and counts its silence.</summary>
-    public void OnStep(TimeSpan now, in Sighting seen, bool hasMajority)
+    public void OnStep(TimeSpan now, in SuspectSnapshot seen, bool hasMajority)
     {
         if (IsSilence(seen))
         {
@@ -135,20 +135,20 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     /// Whether the process has ended. Its node could stop while the silo runs on, so no port may accept. A container takes its address with it, and refuses
     /// nothing. That looks like a cut, so it needs a proof that no device in between can cause.
     /// </summary>
-    private bool HasEnded(in Sighting seen) => _ports switch
+    private bool HasEnded(in SuspectSnapshot seen) => _ports switch
     {
-        PortAnswer.Refusing => seen.IsEndProven || seen.Verdict == MemberVerdict.Ended,
-        PortAnswer.Silent => seen.IsProofDirect,
+        PortProbeResult.Refusing => seen.IsEndProven || seen.Verdict == MemberVerdict.Ended,
+        PortProbeResult.Silent => seen.IsProofDirect,
         _ => false,
     };
 
-    private bool WatchesSilence(in Sighting seen)
+    private bool WatchesSilence(in SuspectSnapshot seen)
     {
         var canLeadToReport = timeouts.OfSilence is not null || timeouts.HasList || seen.IsUnlisted;
         return canLeadToReport && seen.MayReportSilence;
     }
 
-    private bool ReporterMayBeCutOff(in Sighting seen)
+    private bool ReporterMayBeCutOff(in SuspectSnapshot seen)
     {
         if (seen.IsUnlisted)
         {

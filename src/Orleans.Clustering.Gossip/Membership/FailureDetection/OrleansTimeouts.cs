@@ -19,7 +19,7 @@ internal static class OrleansTimeouts
 
         var membership = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
         var lease = FindAssumedDetection(membership, services);
-        var untilStopped = options.StopWithoutMajorityAfter is { } limit ? limit + MajorityWatch.LogFlushTime : TimeSpan.Zero;
+        var untilStopped = options.StopWithoutMajorityAfter is { } limit ? limit + MajorityMonitor.LogFlushTime : TimeSpan.Zero;
         var shortest = Max(lease, untilStopped);
         var ofUnlisted = Max(shortest, Min(AllProbes(membership.ProbeTimeout, membership), TimeToStop));
         if (options.DeathVotes?.Silence is not { } silence)

@@ -21,25 +21,25 @@ internal static class SiloPortCheck
     public static EndPoint[] EndpointsOf(SiloAddress silo, global::Gossip.ClusterMember member) =>
         [silo.Endpoint, member is { Address.Port: 0, WebAddress: { } web } ? new DnsEndPoint(web.IdnHost, web.Port) : member.Address];
 
-    public static async Task<PortAnswer> CheckAsync(IEnumerable<EndPoint> endpoints, TimeSpan timeout, CancellationToken cancellationToken)
+    public static async Task<PortProbeResult> CheckAsync(IEnumerable<EndPoint> endpoints, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var results = await Task.WhenAll(endpoints.Select(endpoint => ConnectAsync(endpoint, timeout, cancellationToken))).ConfigureAwait(false);
         if (Array.TrueForAll(results, static result => result == SocketError.Success))
         {
-            return PortAnswer.Accepting;
+            return PortProbeResult.Accepting;
         }
 
         if (Array.TrueForAll(results, static result => result == SocketError.ConnectionRefused))
         {
-            return PortAnswer.Refusing;
+            return PortProbeResult.Refusing;
         }
 
         if (results.Contains(SocketError.Success))
         {
-            return PortAnswer.Mixed;
+            return PortProbeResult.Mixed;
         }
 
-        return results.Contains(SocketError.ConnectionRefused) ? PortAnswer.None : PortAnswer.Silent;
+        return results.Contains(SocketError.ConnectionRefused) ? PortProbeResult.None : PortProbeResult.Silent;
     }
 
     private static async Task<(IPAddress[] Addresses, int Port)> ResolveAsync(EndPoint endpoint, CancellationToken cancellationToken)
@@ -61,7 +61,7 @@ internal static class SiloPortCheck
         try
         {
             var (addresses, port) = await ResolveAsync(endpoint, timeoutSource.Token).ConfigureAwait(false);
-            using var socket = await QuickRefusal.ConnectAsync(addresses, port, timeoutSource.Token).ConfigureAwait(false);
+            using var socket = await FailFastConnect.ConnectAsync(addresses, port, timeoutSource.Token).ConfigureAwait(false);
             return SocketError.Success;
         }
         catch (SocketException e)

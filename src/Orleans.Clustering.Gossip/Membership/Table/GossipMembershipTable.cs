@@ -13,7 +13,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed partial class GossipMembershipTable(
     SiloNode silo,
-    AddressWatch addresses,
+    AddressMonitor addresses,
     IOptions<GossipClusteringOptions> options,
     IOptions<ClusterOptions> cluster,
     IOptions<ClusterMembershipOptions> membership,
@@ -21,7 +21,7 @@ internal sealed partial class GossipMembershipTable(
 {
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(10);
 
-    private readonly JoinTurn _turn = new();
+    private readonly JoinQueue _turn = new();
     private readonly TableSupersession _supersession = silo.Supersession;
     private readonly ShutdownFallback _shutdownFallback = new(silo, membership.Value, logger);
     private volatile TableSnapshot _lastRead = TableSnapshot.Empty;
@@ -66,7 +66,7 @@ internal sealed partial class GossipMembershipTable(
             await silo.WaitUntilAddressIsFreeAsync(deadline.Token).ConfigureAwait(false);
             if (silo.Silo is { } self)
             {
-                await Predecessors.MarkDeadAsync(self, Table, this, deadline.Token).ConfigureAwait(false);
+                await PredecessorEvictor.MarkDeadAsync(self, Table, this, deadline.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
@@ -227,7 +227,7 @@ internal sealed partial class GossipMembershipTable(
         {
             await _supersession.StopHostIfSupersededAsync(() => ClusterIdRow.TakeOverAsync(silo.Node, cluster.Value.ClusterId, logger, cancellationToken))
                 .ConfigureAwait(false);
-            await silo.UnrecordedStops.RecordAsync(this, cancellationToken).ConfigureAwait(false);
+            await silo.ShutdownMarkerStore.RecordAsync(this, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (TableUnavailableException e)

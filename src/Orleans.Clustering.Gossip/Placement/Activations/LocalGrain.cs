@@ -26,7 +26,7 @@ internal sealed class LocalGrain(IGrainContext context)
     }
 
     /// <summary>The states that the grain got as <see cref="IPersistentState{TState}"/>.</summary>
-    public HeldState[] Facets { get; set; } = [];
+    public GrainStateHandle[] Facets { get; set; } = [];
 
     /// <summary>Null until a caller enumerates an <see cref="IAsyncEnumerable{T}"/> of the grain.</summary>
     public OpenEnumerations? Enumerations { get; set; }

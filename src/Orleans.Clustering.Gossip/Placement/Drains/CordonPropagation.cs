@@ -20,12 +20,12 @@ internal sealed class CordonPropagation(GossipNode node, IOptions<GossipPlacemen
     }
 
     /// <summary>Waits until the other silos see the state of this one. Returns the addresses of those that have not confirmed it. Never throws.</summary>
-    public async Task<List<string>> FindUnawareAsync(SiloOrder question, CancellationToken cancellationToken)
+    public async Task<List<string>> FindUnawareAsync(SiloCommand question, CancellationToken cancellationToken)
     {
         var others = node.Messages.HostLink.Silos
             .Where(static member => !member.IsLocal && SiloMetadata.AddressOf(member) is not null && !SiloMetadata.IsStopping(member))
             .ToList();
-        var questions = others.ConvertAll<Task>(silo => new SiloOrders(node, silo) { Timeout = Limit }.GiveAsync(question, cancellationToken));
+        var questions = others.ConvertAll<Task>(silo => new SiloCommandClient(node, silo) { Timeout = Limit }.GiveAsync(question, cancellationToken));
         await Task.WhenAll(questions).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return [.. others.Where((_, index) => !questions[index].IsCompletedSuccessfully).Select(static silo => SiloMetadata.AddressOf(silo)!)];
     }

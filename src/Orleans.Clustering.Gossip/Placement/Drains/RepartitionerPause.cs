@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed class RepartitionerPause(IServiceProvider services)
 {
-    /// <summary>Passes a call on, unless it begins an exchange. If Orleans renames the method, the <see cref="Placer"/> still keeps the cordon.</summary>
+    /// <summary>Passes a call on, unless it begins an exchange. If Orleans renames the method, the <see cref="SiloPlacer"/> still keeps the cordon.</summary>
     public Task InvokeAsync(IIncomingGrainCallContext call)
     {
         var isExchange = call.MethodName == "AcceptExchangeRequest" && call.TargetId.IsSystemTarget();

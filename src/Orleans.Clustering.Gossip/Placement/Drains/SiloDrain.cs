@@ -11,7 +11,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, GrainMover mover, CordonPropagation propagation, SafeLogger<SiloDrain> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
-    private static readonly SiloOrder SeeCordon = new(OrderKind.SeeCordon);
+    private static readonly SiloCommand SeeCordon = new(SiloCommandKind.SeeCordon);
 
     private readonly SemaphoreSlim _gate = new(1, 1);
 
@@ -39,7 +39,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
             await CancelJobAsync().ConfigureAwait(false);
             await node.DeleteMetadataAsync(SiloMetadata.CordonKey, CancellationToken.None).ConfigureAwait(false);
             LogState("accepting new grains");
-            await ConfirmAsync(new SiloOrder(OrderKind.SeeNoCordon), cancellationToken).ConfigureAwait(false);
+            await ConfirmAsync(new SiloCommand(SiloCommandKind.SeeNoCordon), cancellationToken).ConfigureAwait(false);
         },
         cancellationToken);
 
@@ -90,10 +90,10 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         LogState(state);
     }
 
-    private async Task ConfirmAsync(SiloOrder question, CancellationToken cancellationToken)
+    private async Task ConfirmAsync(SiloCommand question, CancellationToken cancellationToken)
     {
         var unaware = await propagation.FindUnawareAsync(question, cancellationToken).ConfigureAwait(false);
-        if (question.Kind == OrderKind.SeeCordon && unaware.Count > 0)
+        if (question.Kind == SiloCommandKind.SeeCordon && unaware.Count > 0)
         {
             LogUnaware(unaware);
         }

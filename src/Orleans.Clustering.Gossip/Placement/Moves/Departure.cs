@@ -1,7 +1,7 @@
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// The end of an activation that this library has ordered. Before Orleans migrates a grain, it asks the <see cref="Placer"/> for a destination, and it
+/// The end of an activation that this library has ordered. Before Orleans migrates a grain, it asks the <see cref="SiloPlacer"/> for a destination, and it
 /// deactivates a grain that gets none. That question comes after the grain's last code has run, so the final decision falls there.
 /// </summary>
 internal abstract class Departure(LocalGrain grain, MoveOutcome outcome)

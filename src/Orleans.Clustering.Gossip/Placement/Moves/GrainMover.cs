@@ -2,13 +2,14 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Migrates or deactivates one grain of this silo, at a moment when that fails none of its calls. Thread-safe.</summary>
 internal sealed class GrainMover(
-    MovePlanner planner, GrainClasses classes, MovePace pace, AddressRecall recall, AddressCaches caches, StoppingSilos stopping, ISiloStatusOracle status)
+    MovePlanner planner, GrainClasses classes, MoveRateLimiter pace, AddressCacheInvalidator recall, AddressCaches caches, StoppingSilos stopping,
+    ISiloStatusOracle status)
 {
     private static readonly MoveOutcome.Stayed Busy = new(StayReason.Busy, "it was continuously busy with calls");
     private static readonly MoveOutcome.Stayed DestinationStops = new(StayReason.Busy, "the destination silo began to shut down");
     private static readonly MoveOutcome.Stayed CannotMigrate = new(StayReason.Immovable, "it cannot migrate");
 
-    private readonly MoveGate _gate = new();
+    private readonly MoveLimiter _gate = new();
 
     /// <summary>Completes when the other silos have forgotten the addresses of the grains that were deactivated so far.</summary>
     public Task Settled => recall.Answered;
@@ -28,7 +29,7 @@ internal sealed class GrainMover(
             MovePlan.Stay stay => stay.Obstacle,
             MovePlan.Migrate migrate => await MigrateAsync(grain, migrate, cancellationToken).ConfigureAwait(false),
             MovePlan.Deactivate deactivate when mayDeactivate =>
-                await DepartAsync(grain, new Deactivation(grain, deactivate.Cause), MoveGate.ForDeactivation, cancellationToken).ConfigureAwait(false),
+                await DepartAsync(grain, new Deactivation(grain, deactivate.Cause), MoveLimiter.ForDeactivation, cancellationToken).ConfigureAwait(false),
             _ => CannotMigrate,
         };
     }
@@ -65,7 +66,7 @@ internal sealed class GrainMover(
     private Task<MoveOutcome> MigrateAsync(LocalGrain grain, MovePlan.Migrate plan, CancellationToken cancellationToken)
     {
         var migration = new Migration(grain, plan.Destination, planner, destination => HasFailedToReach(grain.Id, destination));
-        var places = MovesAlone(grain) ? MoveGate.Places : MoveGate.ForMigration(plan.Bytes);
+        var places = MovesAlone(grain) ? MoveLimiter.Places : MoveLimiter.ForMigration(plan.Bytes);
         return DepartAsync(grain, migration, places, cancellationToken);
     }
 
@@ -83,9 +84,9 @@ internal sealed class GrainMover(
             await pace.WaitAsync(cancellationToken).ConfigureAwait(false);
 
             // The other silos may have changed during the wait.
-            var obstacle = await planner.FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false)
+            var problem = await planner.FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false)
                 ?? await grain.InTurnAsync(() => BeginIfIdle(grain, departure), cancellationToken).ConfigureAwait(false);
-            return obstacle ?? await FinishAsync(grain, departure).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return problem ?? await FinishAsync(grain, departure).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         finally
         {

@@ -29,9 +29,9 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
 
     public async Task<MovePlan> PlanAsync(LocalGrain grain, CancellationToken cancellationToken)
     {
-        if (await FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) is { } obstacle)
+        if (await FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) is { } problem)
         {
-            return new MovePlan.Stay(obstacle);
+            return new MovePlan.Stay(problem);
         }
 
         if (classes.Of(grain).WhyDeactivated is { } cause)

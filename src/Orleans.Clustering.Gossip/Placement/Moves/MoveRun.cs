@@ -16,7 +16,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
     private static readonly MoveOutcome.Stayed Late = new(StayReason.Busy, "it has just been activated on this silo");
 
     private readonly ConcurrentDictionary<LocalGrain, MoveOutcome.Stayed> _stayed = new();
-    private readonly MoveTally _tally = new();
+    private readonly MoveCounter _tally = new();
     private int _waiting;
 
     /// <summary>Any thread may read it.</summary>
@@ -45,7 +45,7 @@ internal sealed class MoveRun(GrainMover mover, IEnumerable<LocalGrain> due, par
     {
         var open = due.Where(IsOpen).OrderBy(mover.MovesAlone).ToList(); // the quick ones first, so that they share batches
         Volatile.Write(ref _waiting, open.Count);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = MoveGate.Places, CancellationToken = cancellationToken };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MoveLimiter.Places, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(open, options, TryAsync).ConfigureAwait(false);
 
         // Until the moves have settled, a call can activate a grain here again.

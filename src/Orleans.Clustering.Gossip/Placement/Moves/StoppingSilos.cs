@@ -18,8 +18,9 @@ internal sealed class StoppingSilos(GossipNode node, SiloManifests manifests, IS
     public async Task AnnounceAsync(CancellationToken cancellationToken)
     {
         var others = node.Messages.HostLink.Silos.Where(member => member is { IsLocal: false, IsPresent: true } && MayMigrate(member));
-        var orders = others.Select(silo => new SiloOrders(node, silo) { Timeout = options.Value.ConfirmationTimeout });
-        await Task.WhenAll(orders.Select(each => each.GiveAsync(OrderKind.SeeStop, cancellationToken))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var orders = others.Select(silo => new SiloCommandClient(node, silo) { Timeout = options.Value.ConfirmationTimeout });
+        await Task.WhenAll(
+            orders.Select(each => each.GiveAsync(SiloCommandKind.SeeStop, cancellationToken))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Notes the stop of another silo. Completes when the migrations have ended that could still go there.</summary>

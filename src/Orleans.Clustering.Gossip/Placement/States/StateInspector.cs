@@ -27,7 +27,7 @@ internal sealed class StateInspector(Serializer serializer, IOptions<SiloMessagi
     private readonly ConcurrentDictionary<Type, int> _declaredFacets = new();
 
     /// <summary>One message carries the states, together with the calls that wait for the grain.</summary>
-    private long MaxBytes => Math.Min(MoveGate.MaxBytes, messaging.Value.MaxMessageBodySize / 2);
+    private long MaxBytes => Math.Min(MoveLimiter.MaxBytes, messaging.Value.MaxMessageBodySize / 2);
 
     /// <summary>Call it in a turn of the grain. Never throws.</summary>
     public MigrationState Inspect(LocalGrain grain)
@@ -55,7 +55,7 @@ internal sealed class StateInspector(Serializer serializer, IOptions<SiloMessagi
             return "its state cannot be checked. Register your IPersistentStateFactory before AddGossipPlacement()";
         }
 
-        var states = HeldState.AllOf(grain);
+        var states = GrainStateHandle.AllOf(grain);
         if (states.CountBy(static state => state.Name, StringComparer.Ordinal).FirstOrDefault(static name => name.Value > 1).Key is { } shared)
         {
             return $"two of its states have the name '{shared}', so both would get the same value";
@@ -72,7 +72,7 @@ internal sealed class StateInspector(Serializer serializer, IOptions<SiloMessagi
         return null;
     }
 
-    private string? Load(HeldState state, MigrationState migrating)
+    private string? Load(GrainStateHandle state, MigrationState migrating)
     {
         byte[] bytes;
         try

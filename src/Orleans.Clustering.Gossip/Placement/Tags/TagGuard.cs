@@ -51,7 +51,7 @@ internal sealed class TagGuard(IServiceProvider services) : IConfigureGrainTypeC
         public ValueTask DisposeInstance(IGrainContext context, object instance) => inner.DisposeInstance(context, instance);
     }
 
-    /// <summary>A migrated grain stays, because it brings its state. <see cref="StrayGrains"/> moves it on.</summary>
+    /// <summary>A migrated grain stays, because it brings its state. <see cref="StrayGrainMover"/> moves it on.</summary>
     private sealed class Arrival(IGrainContext grain, TagGuard guard) : IGrainMigrationParticipant
     {
         private bool _hasMigrated;

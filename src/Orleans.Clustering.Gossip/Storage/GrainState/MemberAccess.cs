@@ -47,7 +47,7 @@ internal sealed class MemberAccess : IValueProvider
     public ValueMember? Backing => _backing;
 
     /// <summary>Set for a plain member of a class whose other setters have code.</summary>
-    public DirectValues? DirectValues { get; set; }
+    public StoredValueRestorer? StoredValueRestorer { get; set; }
 
     /// <summary>Whether a default is not written, because a new owner has it too.</summary>
     public bool OmitsInitialDefault { get; set; }
@@ -61,7 +61,7 @@ internal sealed class MemberAccess : IValueProvider
         var value = _inner.GetValue(target);
         if (!_isForReading)
         {
-            return IsView && GetterResults.IsQueueOrStack(value) ? null : value;
+            return IsView && ReadOnlyPropertyRule.IsQueueOrStack(value) ? null : value;
         }
 
         if (!Initializers.CanBeChanged(value))
@@ -69,9 +69,9 @@ internal sealed class MemberAccess : IValueProvider
             return value;
         }
 
-        if (!CanSet && !GetterResults.IsOwnPart(target, value))
+        if (!CanSet && !ReadOnlyPropertyRule.IsOwnPart(target, value))
         {
-            return GetterResults.CreateStandIn(value);
+            return ReadOnlyPropertyRule.CreateStandIn(value);
         }
 
         if (IsShared(target, value))
@@ -93,7 +93,7 @@ internal sealed class MemberAccess : IValueProvider
     {
         if (value is null or string or ValueType)
         {
-            DirectValues?.Remember(target, _set!, value);
+            StoredValueRestorer?.Remember(target, _set!, value);
         }
 
         var isKeyed = value is IEnumerable and not string && Comparers.IsKeyed(value);

@@ -72,7 +72,7 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
         var guardsField = members.Exists(member => MayGuardAnyField(member, layout));
         var hidden = layout.State
             .Where(static member => member is { HasId: true, IsHidden: true })
-            .Where(member => !guardsField && MemberMarks.OtherConverter(member.Property) is null);
+            .Where(member => !guardsField && SerializerAttributes.OtherConverter(member.Property) is null);
         var ordered = members.OrderBy(MayBeQuery).Concat(hidden.Select(static member => member.Info));
         return [.. ordered.DistinctBy(static member => (member.Name, member.DeclaringType))];
     }
@@ -134,7 +134,7 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
             return false;
         }
 
-        return MemberMarks.IsWithheld(member) || MemberMarks.MayHide(MemberMarks.OtherConverter(member));
+        return SerializerAttributes.IsWithheld(member) || SerializerAttributes.MayHide(SerializerAttributes.OtherConverter(member));
     }
 
     private static bool IsStructure(Type type)
@@ -178,10 +178,10 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
             .Where(static access => access.CanSet).ToLookup(static access => IsPlain(access.Backing));
         if (settable?.Count == 2)
         {
-            var values = new DirectValues();
+            var values = new StoredValueRestorer();
             foreach (var access in settable[true])
             {
-                access.DirectValues = values;
+                access.StoredValueRestorer = values;
             }
 
             contract.OnDeserializedCallbacks.Insert(0, (target, _) => values.Restore(target));

@@ -17,7 +17,7 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
     private readonly OrleansGrainStorageSerializer _binary = ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services);
 
     /// <summary>The byte after the mark.</summary>
-    private enum Form : byte
+    private enum Format : byte
     {
         /// <summary>The output of the storage's own serializer.</summary>
         Chosen = 1,
@@ -35,7 +35,7 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
     {
         if (CanCompact<T>())
         {
-            return Marked(Form.Subscriptions, SubscriptionPacker.Pack(grain, _binary.Serialize(state)));
+            return Marked(Format.Subscriptions, SubscriptionPacker.Pack(grain, _binary.Serialize(state)));
         }
 
         if (ReferenceEquals(chosen, _default))
@@ -43,7 +43,7 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
             return Unmarked.Serialize(state);
         }
 
-        return Marked(Form.Chosen, chosen.Serialize(state));
+        return Marked(Format.Chosen, chosen.Serialize(state));
     }
 
     /// <summary>Decodes a state.</summary>
@@ -56,11 +56,11 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
         }
 
         var body = value[(Mark.Length + 1)..];
-        return (Form)value.Span[Mark.Length] switch
+        return (Format)value.Span[Mark.Length] switch
         {
-            Form.Subscriptions => _binary.Deserialize<T>(SubscriptionPacker.Unpack(grain, body.Span)),
-            Form.Chosen when !ReferenceEquals(chosen, _default) => chosen.Deserialize<T>(body),
-            Form.Chosen => throw new PayloadException(
+            Format.Subscriptions => _binary.Deserialize<T>(SubscriptionPacker.Unpack(grain, body.Span)),
+            Format.Chosen when !ReferenceEquals(chosen, _default) => chosen.Deserialize<T>(body),
+            Format.Chosen => throw new PayloadException(
                 $"The state of grain {grain} was written by a serializer that was chosen for the storage '{storage}', but this silo has none. "
                 + $"Set {nameof(GossipGrainStorageOptions.GrainStorageSerializer)} in AddGossipGrainStorage, or SerializerKey in the configuration."),
             _ => throw new PayloadException($"The state of grain {grain} was written by a newer version of the library. Upgrade this silo."),
@@ -73,7 +73,7 @@ internal sealed class StateFormat(string storage, IGrainStorageSerializer chosen
             ? new StateSerializer(settings)
             : ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
 
-    private static byte[] Marked(Form form, ReadOnlySpan<byte> body) => [.. Mark, (byte)form, .. body];
+    private static byte[] Marked(Format form, ReadOnlySpan<byte> body) => [.. Mark, (byte)form, .. body];
 
     /// <summary>Whether a state has a compact form. A serializer of the application is never bypassed, because it may encrypt.</summary>
     private bool CanCompact<T>() =>

@@ -20,9 +20,9 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
     public BinaryData Serialize<T>(T? input)
     {
         var written = Current.Writer.Write(input);
-        if (!IsProven(input, written) && FindObstacle(input, written) is { } obstacle)
+        if (!IsProven(input, written) && Validate(input, written) is { } problem)
         {
-            throw obstacle;
+            throw problem;
         }
 
         return written;
@@ -34,21 +34,21 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
     private bool IsProven<T>(T? state, ReadOnlySpan<byte> written) => Current.Plain.IsPlain(state, typeof(T)) && written.IndexOf("\uFFFD"u8) < 0;
 
     /// <summary>A callback may change what was stored, but must not fail on it.</summary>
-    private PayloadException? FindObstacle<T>(T? state, ReadOnlyMemory<byte> written)
+    private PayloadException? Validate<T>(T? state, ReadOnlyMemory<byte> written)
     {
         var current = Current;
-        var obstacle = FindObstacle(current.Reader);
-        if (obstacle is null or { InnerException: not null })
+        var problem = Validate(current.Reader);
+        if (problem is null or { InnerException: not null })
         {
-            return obstacle;
+            return problem;
         }
 
-        return FindObstacle(current.ReaderWithoutCallbacks) is null ? null : obstacle;
+        return Validate(current.ReaderWithoutCallbacks) is null ? null : problem;
 
-        PayloadException? FindObstacle(StateJson reader)
+        PayloadException? Validate(StateJson reader)
         {
             var check = new CopyCheck(typeof(T), current.Rules, bytes => reader.Read<T>(bytes), () => current.Writer.Write(state));
-            return check.FindObstacle(state, written, static difference => Describe(difference, typeof(T)));
+            return check.Validate(state, written, static difference => Describe(difference, typeof(T)));
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
     {
         var remedy = difference switch
         {
-            { Member: { IsHiddenWithoutId: true } member } => $"{Remedies.ToExclude(member)} To keep it, give it an [Id].",
+            { Member: { IsHiddenWithoutId: true } member } => $"{SerializationHints.ToExclude(member)} To keep it, give it an [Id].",
             { Foreign: { } foreign } => $"Add a converter for {TypeNames.InSource(foreign)} to the settings in {nameof(OrleansJsonSerializerOptions)}.",
             { Change: Change.Comparer } => "Give the member that comparer in its initializer.",
             { Change: Change.Untyped or Change.Class } => "Declare the member with the type of its value.",
@@ -74,7 +74,7 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
         {
             var contracts = new StateContracts(silo, isForReading: false);
             var binder = new SequenceBinder(silo.SerializationBinder);
-            var names = new RememberedNames(binder, silo.TypeNameAssemblyFormatHandling);
+            var names = new TypeNameCache(binder, silo.TypeNameAssemblyFormatHandling);
             Rules = new() { IsConverted = contracts.IsConverted, StateOf = static layout => layout.StateForGrains };
             Plain = new(new StateShapes(contracts, binder).Examine);
             Writer = new(new(silo)

@@ -12,20 +12,20 @@ namespace Gossip.Tests.Wire;
 internal sealed record DeclaredFormat(Func<RandomValues, byte[]> Encode, Func<byte[], byte[]?> Reread)
 {
     private static readonly ValueFormat Values = new(TableFormat.Instance);
-    private static readonly AgreementFormat Messages = new(Values);
+    private static readonly PaxosFormat Messages = new(Values);
 
     /// <summary>The formats by their name in gossip.proto.</summary>
     public static Dictionary<string, DeclaredFormat> All { get; } = new()
     {
-        ["AcceptorRequest"] = new(r => AgreementFormat.Encode(r.Request()), b => Messages.TryRead(b, out AcceptorRequest v) ? AgreementFormat.Encode(v) : null),
-        ["AcceptorReply"] = new(r => AgreementFormat.Encode(r.Reply()), b => Messages.TryRead(b, out AcceptorReply v) ? AgreementFormat.Encode(v) : null),
+        ["AcceptorRequest"] = new(r => PaxosFormat.Encode(r.Request()), b => Messages.TryRead(b, out AcceptorRequest v) ? PaxosFormat.Encode(v) : null),
+        ["AcceptorReply"] = new(r => PaxosFormat.Encode(r.Reply()), b => Messages.TryRead(b, out AcceptorReply v) ? PaxosFormat.Encode(v) : null),
         ["AcceptorRecord"] = new(r => RecordFormat.Encode(r.Record()), b => new RecordFormat(Values).TryRead(b, out var v) ? RecordFormat.Encode(v) : null),
         ["Proposal"] = new(r => ProposalFormat.Encode(r.Proposal()), b => ProposalFormat.TryRead(b, out Proposal v) ? ProposalFormat.Encode(v) : null),
         ["ProposalAnswer"] =
             new(r => ProposalFormat.Encode(r.Answer()), b => new ProposalFormat(Values).TryRead(b, out ProposalAnswer v) ? ProposalFormat.Encode(v) : null),
         ["TurnMessage"] = new(r => r.Turn().Encode(), b => TurnMessage.TryRead(b, out var v) ? v.Encode() : null),
         ["ReplicaIdentity"] = new(r => r.Identity().Encode(), b => ReplicaIdentity.TryRead(b, out var v) ? v.Encode() : null),
-        ["AgreementNotice"] = new(r => r.Notice().Encode(), b => AgreementNotice.Read(b)?.Encode()),
+        ["PaxosAnnouncement"] = new(r => r.Notice().Encode(), b => PaxosAnnouncement.Read(b)?.Encode()),
         ["Batch"] = new(r => r.Batch().Encoded.ToArray(), b => Batch.TryRead(b, out var v) ? With(v.Encoded, v.Inherited?.Bytes, v.Forgotten) : null),
         ["RegisterValue"] =
             new(r => r.Value().Encoded.ToArray(), b => RegisterValue.TryRead(b, Values.States, out var v) ? With(v.Encoded, v.Sessions.Bytes) : null),

@@ -18,7 +18,7 @@ public class DeclaredFormatTests
     [InlineData("ProposalAnswer", "3d7e122a7681", "a1ff7107cd94")]
     [InlineData("TurnMessage", "9b376aee2e07", "e153133607ae")]
     [InlineData("ReplicaIdentity", "0f97daa97f66", "5d7f218e260d")]
-    [InlineData("AgreementNotice", "cb606bc1705b", "e2fa9d822349")]
+    [InlineData("PaxosAnnouncement", "cb606bc1705b", "e2fa9d822349")]
     [InlineData("Batch", "6d8a03ca83d1", "34acdfcf7719")]
     [InlineData("RegisterValue", "6ba6c35d03d2", "af65bd78febd")]
     [InlineData("TableState", "1d6c2389dd16", "4846355fd909")]

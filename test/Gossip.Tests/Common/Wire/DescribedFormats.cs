@@ -66,7 +66,7 @@ internal static class DescribedFormats
         ["KeyReport"] = (
             KeyReport.Encode(KeyRing.Empty.With(new(new byte[32], GossipCipher.ChaCha20Poly1305)).With(new(new byte[16])), allowsChanges: true, "no"),
             b => KeyReport.Read(b) is { } v ? Encoding.UTF8.GetBytes($"{string.Join(' ', v.Keys)} {v.AllowsChanges} {v.Refusal ?? "none"}") : null),
-        ["Explanation"] = (Explanations.Encode(Told), b => Explanations.Read(b, Told) is { } v ? Explanations.Encode(v) : null),
+        ["Explanation"] = (ExplainRequests.Encode(Told), b => ExplainRequests.Read(b, Told) is { } v ? ExplainRequests.Encode(v) : null),
         ["Lane"] = (Addressed(20), b => LaneHeader.TryRead(b, out var v) ? Body((ref writer, _) => v.Write(ref writer)) : null),
         ["Datagram"] = (Addressed(12), b => DatagramHeader.TryRead(b, out var v) ? Encoding.UTF8.GetBytes($"{v}") : null),
         ["Address"] = (Addressed(12), b => DeliveryAddress.TryRead(b, out var v) ? Encoding.UTF8.GetBytes($"{v.Target} {v.Sequence}") : null),

@@ -139,7 +139,7 @@ internal static class GoldenPackets
         where kind is (>= MessageKind.AcceptorRequest and <= MessageKind.Event) or (>= MessageKind.CoordinationRequest and <= MessageKind.CoordinationEvent)
         select (
             $"{kind}",
-            AgreementPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, Cluster, A), kind, A.Generation, [1, 2, 3]));
+            PaxosPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, Cluster, A), kind, A.Generation, [1, 2, 3]));
 
     /// <summary>The packets of streams.</summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Streams
@@ -153,8 +153,8 @@ internal static class GoldenPackets
             yield return (
                 "StreamOpen",
                 StreamPacket.WriteOpen(header, address, UserType, 256 * 1024, compression: 1, new Dictionary<string, string> { ["k"] = "v" }));
-            yield return Cut("StreamAnswer", packet => StreamPacket.WriteAnswer(packet, header, address, StreamVerdict.Accepted, 256 * 1024));
-            yield return Cut("StreamRefusal", packet => StreamPacket.WriteAnswer(packet, header, address, StreamVerdict.Refused, reason: "overloaded"));
+            yield return Cut("StreamAnswer", packet => StreamPacket.WriteAnswer(packet, header, address, StreamOpenResult.Accepted, 256 * 1024));
+            yield return Cut("StreamRefusal", packet => StreamPacket.WriteAnswer(packet, header, address, StreamOpenResult.Refused, reason: "overloaded"));
             yield return Cut("StreamData", packet => StreamPacket.WriteData(packet, header, key, 300, new ReadOnlySequence<byte>([1, 2, 3])));
             yield return Cut(
                 "StreamCredit",

@@ -25,7 +25,7 @@ internal sealed class RandomValues(ulong seed)
 
     public AcceptorReply Reply() => (Random.Next(10) switch
     {
-        0 => (AcceptorReply)new Promise(Ballot(), Ballot(), Delta(), Maybe(() => new RoundNote(Bytes(), Time()))),
+        0 => (AcceptorReply)new Promise(Ballot(), Ballot(), Delta(), Maybe(() => new RoundMetadata(Bytes(), Time()))),
         1 => new Accepted(Ballot()),
         2 => new Rejected(Ballot(), Ballot()),
         3 => new NeedsBase(Ballot(), Position()),
@@ -59,7 +59,7 @@ internal sealed class RandomValues(ulong seed)
 
     public ReplicaIdentity Identity() => new(1 + Small(), Id(), Node(), (long)Bits(), Flag(), Id(), Maybe(() => new ReplicaLabel(Text(), Text(), Text())));
 
-    public AgreementNotice Notice() => new()
+    public PaxosAnnouncement Notice() => new()
     {
         ReplicaId = Random.NextGuid(),
         IsDurable = Flag(),
@@ -122,7 +122,7 @@ internal sealed class RandomValues(ulong seed)
         1 => new RenewLease(Number(), Number()),
         2 => new CloseLease(Number()),
         3 => new SetWatching(Number(), Flag()),
-        4 => new RequestLock(Number(), Number(), Text(), new LockTerms(Small(), Flag()), Flag()),
+        4 => new RequestLock(Number(), Number(), Text(), new LockSharing(Small(), Flag()), Flag()),
         5 => new ReleaseLock(Number(), Number(), Flag() ? Node() : default),
         6 => new AdvanceTime(Some(Number), Time(), Flag()),
         7 => new RestoreState(Coordination()),

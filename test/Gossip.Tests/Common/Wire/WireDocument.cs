@@ -35,7 +35,8 @@ internal static partial class WireDocument
     }
 
     /// <summary>For each message with kinds, the messages that describe those kinds.</summary>
-    public static Dictionary<(string Message, ulong Kind), string> Kinds() => KindLine().Matches(RepositoryFile.Read("src", "Gossip", "Common", "Wire", "gossip.proto"))
+    public static Dictionary<(string Message, ulong Kind), string> Kinds() => KindLine().Matches(
+        RepositoryFile.Read("src", "Gossip", "Common", "Wire", "gossip.proto"))
         .ToDictionary(line => (line.Groups["of"].Value, ulong.Parse(line.Groups["kind"].ValueSpan, null)), line => line.Groups["name"].Value);
 
     private static string Hex(string name)

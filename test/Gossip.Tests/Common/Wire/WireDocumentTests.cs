@@ -58,7 +58,7 @@ public class WireDocumentTests
             Check(message, message, bytes, used);
         }
 
-        var shared = AgreementPacket.Write(
+        var shared = PaxosPacket.Write(
             new byte[1024],
             new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0, GoldenPackets.A),
             MessageKind.Proposal,
@@ -100,7 +100,7 @@ public class WireDocumentTests
         [
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", WireEncoding.Encode<AcceptorRecord[]>([random.Record()], RecordFormat.WriteRecords)),
-            ("AgreementNotice",
+            ("PaxosAnnouncement",
                 (random.Notice() with
                 {
                     IsDamaged = true,
@@ -112,13 +112,13 @@ public class WireDocumentTests
                 })
                     .Encode()),
             ("RegisterCopy",
-                AgreementFormat.Encode(
+                PaxosFormat.Encode(
                     new RegisterCopy(default, default, Position.None, 0, default, null, null) { Consent = Guid.AllBitsSet, Remoteness = 1, IsLeaving = true })),
             ("ReplicaIdentity", (random.Identity() with { ReplacesDamaged = true }).Encode()),
             (Root, Convert.FromHexString(TableAnnouncerTests.GoldenBody)),
-            ("TableRivalry", new TableRivalry(TableAnnouncerTests.Side, TableAnnouncerTests.Side).Encode()),
-            ("TableMark", WireEncoding.Encode(new TableMark(1, 2, 3) { Age = 1 }, TableMark.Write)),
-            ("ReplicaNote", WireEncoding.Encode(ReplicaNote.Assumed with { LeftVoters = $"{node}" }, ReplicaNote.Write)),
+            ("TableConflict", new TableConflict(TableAnnouncerTests.Side, TableAnnouncerTests.Side).Encode()),
+            ("TableIdTag", WireEncoding.Encode(new TableIdTag(1, 2, 3) { Age = 1 }, TableIdTag.Write)),
+            ("ReplicaMetadata", WireEncoding.Encode(ReplicaMetadata.Assumed with { LeftVoters = $"{node}" }, ReplicaMetadata.Write)),
             ("ReadAnswer", new ReadAnswer(1, default, default) { NeedsRound = true }.Encode()),
             ("SavedCoordination", WireEncoding.Encode(CoordinationState.Empty with { Clock = new(1), ClockSetAt = 1 }, SavedCoordination.WriteRest)),
             ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),
@@ -130,7 +130,7 @@ public class WireDocumentTests
                 WireEncoding.Encode(new BackupBlock([new("a", PayloadKind.Text, new byte[1], new(1), new byte[1])], new byte[1]), BackupBlock.Write)),
             .. from record in Hostile.LogReaderFuzzTests.Records() from frame in record select ("LogRecords", frame),
             ("FileList", new FileList(new(1, 2, 3), [new(4, 5, 6)]).Encode()),
-            ("TimersNote", new TimersNote(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
+            ("TimerSnapshot", new TimerSnapshot(new(1), new(2), [(3, new(4)), (5, new(6))]).Encode()),
             ("Interests",
                 InterestFormat.Encode(
                     new InterestPage(1, [new(new("a", "g"), IsWithdrawn: true)]) { IsChanges = true, Offset = 1, HasMore = true, Position = new(1, 2, 3) })
@@ -148,15 +148,15 @@ public class WireDocumentTests
             ("Envelope", Envelope.EncodeBroadcast(1, MessageTypeNumber.FromName("price"), default, default, headers: null).ToArray()),
             ("CoordinationChange", OperationFormat.Encode(new EnlargeStore { Floor = 2 })),
             ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),
-            ("UsageNotice",
-                new UsageNotice(1, IsLarge: true, new(1, 2, 3, 4, 5, 6, 7)) { BacklogLimit = 1, OldestEvent = 1 }.Encode()),
+            ("UsageAnnouncement",
+                new UsageAnnouncement(1, IsLarge: true, new(1, 2, 3, 4, 5, 6, 7)) { BacklogLimit = 1, OldestEvent = 1 }.Encode()),
             ("StatePiece", WireEncoding.Encode(new StatePiece([], [], BacklogLimit: 1), StatePiece.Write)),
             ("CoordinationChange", OperationFormat.Encode(new WriteStore([], []) { SparesOwnEntries = true })),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("ClientKeyRequest", WireEncoding.Encode(new ClientKeyRequest(GoldenPackets.A, new byte[1]), ClientKeyRequest.Write)),
             ("KeyReport", KeyReport.Encode(KeyRing.Empty.With(key), allowsChanges: true, "no")),
             ("NodeActivity", (activity with { Probed = node, RoundTrip = new(1), Time = time, Profile = GossipProfile.Lan }).Encode()),
-            ("Explanation", Explanations.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
+            ("Explanation", ExplainRequests.Encode(new Explanation(null!, time, [new Evidence(time, EvidenceKind.Accused, node)], [node], node))),
             ("JoinRequest", JoinBody(MessageKind.JoinRequest)),
             ("JoinReply", JoinBody(MessageKind.JoinReply)),
             ("Packet",
@@ -213,7 +213,7 @@ public class WireDocumentTests
     {
         var (id, position, bytes) = (Guid.AllBitsSet, new Position(1, default), new byte[1]);
         var (register, acceptor, change) = (new RegisterId(id, 1), new AcceptorId(node, id), new Change(new(new(node, 1), 1), 1, default));
-        var (questions, findings) = (new Questions([new(bytes)]), new Findings([new(bytes)], id, 1, 1, IsSealed: true));
+        var (questions, findings) = (new ReadQueries([new(bytes)]), new Findings([new(bytes)], id, 1, 1, IsSealed: true));
         var question = new ReadQuestion(ReadKind.Holders, "a") { From = "b", Until = "c", Number = 1, Register = id, WantsKeys = true, Snapshot = 1 };
         var answer = new ReadAnswer(1, new(1), id)
         {
@@ -243,13 +243,14 @@ public class WireDocumentTests
         ];
         return
         [
-            .. requests.Select(request => ("AcceptorRequest", AgreementFormat.Encode(request with { Register = register, To = acceptor, Tag = 1 }))),
-            .. replies.Select(reply => ("AcceptorReply", AgreementFormat.Encode(reply with { From = acceptor, Tag = 1 }))),
-            ("Proposal", ProposalFormat.Encode(new Proposal(change, new(1), TakeOver: false, position, Questions: questions))),
+            .. requests.Select(request => ("AcceptorRequest", PaxosFormat.Encode(request with { Register = register, To = acceptor, Tag = 1 }))),
+            .. replies.Select(reply => ("AcceptorReply", PaxosFormat.Encode(reply with { From = acceptor, Tag = 1 }))),
+            ("Proposal", ProposalFormat.Encode(new Proposal(change, new(1), TakeOver: false, position, ReadQueries: questions))),
             ("ProposalAnswer", ProposalFormat.Encode(new ProposalAnswer(change.Id, Verdict.Decided) { Findings = findings, Height = 1 })),
             ("CoordinationInquiry", new CoordinationInquiry(question, [new("a", IsLock: true)]).Encode()),
             ("ReadAnswer", answer.Encode()),
-            ("ReplicaNote", WireEncoding.Encode(new ReplicaNote("a", HasTable: true, 1, 1, IsVoter: true, "b", "c", "d", "e", 1, 1), ReplicaNote.Write)),
+            ("ReplicaMetadata", WireEncoding.Encode(
+                new ReplicaMetadata("a", HasTable: true, 1, 1, IsVoter: true, "b", "c", "d", "e", 1, 1), ReplicaMetadata.Write)),
         ];
     }
 
@@ -261,7 +262,7 @@ public class WireDocumentTests
     [
         "Member.13", "MetadataValue.2", "MetadataValue.3", "MetadataValue.4", "MetadataValue.6", "MetadataValue.7", "MetadataValue.8",
         "JoinReply.6", "JoinReply.7", "SyncEntry.3", "SyncEntry.6", "Envelope.7", "Answer.7", "Answer.9", "Answer.13",
-        "AgreementNotice.46", "VoterLag.1", "VoterLag.2", "VoterLag.3",
+        "PaxosAnnouncement.46", "VoterLag.1", "VoterLag.2", "VoterLag.3",
         "OperationHeader.1", "OperationHeader.3", "OperationHeader.19", // only read
     ];
 

@@ -195,7 +195,7 @@ public sealed class HostileStreamTests
         Send(a, b, packet => Copy(packet, StreamPacket.WriteOpen(Header(a), new DeliveryAddress(b.Instance, 79), Type, 1000, compression: 200, null)));
 
         // To what was not asked.
-        Send(a, b, packet => StreamPacket.WriteAnswer(packet, Header(a), new DeliveryAddress(b.Instance, 80), StreamVerdict.Accepted, 1000));
+        Send(a, b, packet => StreamPacket.WriteAnswer(packet, Header(a), new DeliveryAddress(b.Instance, 80), StreamOpenResult.Accepted, 1000));
 
         await Awaiting.UntilAsync(
             () => Volatile.Read(ref runs) > 0 && b.Streams.Service.Counters is { Refused.Value: 2 } counters && counters.Dropped.Value >= dropped + 11);

@@ -115,7 +115,7 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
         new RenewLease(7),
         new CloseLease(7),
         new SetWatching(7, Watches: true),
-        new RequestLock(7, 3, "name", new LockTerms(4, IsShared: true), Waits: true),
+        new RequestLock(7, 3, "name", new LockSharing(4, IsShared: true), Waits: true),
         new ReleaseLock(7, 3, Node(2).Id),
         new WriteStore(
             [new(StoreConditionKind.Version, "a", 5)],
@@ -128,8 +128,8 @@ public sealed class CoordinationFormatTests : CoordinationStateBench
         var (a, b) = (Open(1), Open(2));
         var token = Request(a, 1, "x").Number;
         Request(b, 1, "x");
-        Request(b, 2, "y", new LockTerms(3));
-        Request(a, 2, "z", new LockTerms(IsShared: true));
+        Request(b, 2, "y", new LockSharing(3));
+        Request(a, 2, "z", new LockSharing(IsShared: true));
         Apply(new SetWatching(b, Watches: true));
         Set("a", "1");
         Set("a", "2");

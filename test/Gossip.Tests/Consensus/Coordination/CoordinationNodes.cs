@@ -68,5 +68,5 @@ internal static class CoordinationNodes
     }
 
     public static async Task<IHeldLock> LockAsync(GossipNode node, string name = "job") =>
-        (await node.Coordination.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, Token))!;
+        (await node.Coordination.AcquireAsync(name, LockSharing.Exclusive, Timeout.InfiniteTimeSpan, Token))!;
 }

@@ -15,8 +15,8 @@ public abstract class CoordinationStateBench
 
     private protected long Open(int node) => Apply(new OpenLease(Node(node), LeaseTime, "")).Number;
 
-    private protected CoordinationResult Request(long lease, long request, string name, LockTerms? terms = null, bool waits = true) =>
-        Apply(new RequestLock(lease, request, name, terms ?? LockTerms.Exclusive, waits));
+    private protected CoordinationResult Request(long lease, long request, string name, LockSharing? terms = null, bool waits = true) =>
+        Apply(new RequestLock(lease, request, name, terms ?? LockSharing.Exclusive, waits));
 
     private protected void Release(long lease, long request) => Assert.Equal(CoordinationOutcome.Done, Apply(new ReleaseLock(lease, request)).Outcome);
 

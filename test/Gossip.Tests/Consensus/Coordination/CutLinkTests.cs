@@ -97,5 +97,5 @@ public sealed class CutLinkTests
     }
 
     private static void Request(CoordinationNode node, string name) =>
-        node.Use((agent, now) => agent.Request(now, name, LockTerms.Exclusive, waits: true, Instant.Never));
+        node.Use((agent, now) => agent.Request(now, name, LockSharing.Exclusive, waits: true, Instant.Never));
 }

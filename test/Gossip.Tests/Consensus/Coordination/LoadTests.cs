@@ -94,7 +94,7 @@ public sealed class LoadTests
         Assert.Equal((ChangeOutcome.TooMany, ChangeOutcome.Done), (Run(Write(0)), Run(new RenewLease(lease))));
 
         ChangeOutcome Run(CoordinationChange change) =>
-            new Evaluation(value).Run(new Change(new ChangeId(_holder.Self, 2 * Sessions.MaxOutstanding), 1, OperationFormat.Encode(change)), out _);
+            new BatchEvaluator(value).Run(new Change(new ChangeId(_holder.Self, 2 * Sessions.MaxOutstanding), 1, OperationFormat.Encode(change)), out _);
     }
 
     /// <summary>The coordinator's machine fails, so no connection closes. The node's many unanswered writes must not make its renewal wait longer.</summary>
@@ -107,7 +107,7 @@ public sealed class LoadTests
         var world = new CoordinationWorld(new CoordinationSetup { Seed = (ulong)seed, Users = 0, LeaseTime = TimeSpan.FromSeconds(5) });
         var holder = world.Nodes[^1];
         world.Start();
-        holder.Use(static (agent, now) => agent.Request(now, "leader", LockTerms.Exclusive, waits: true, Instant.Never));
+        holder.Use(static (agent, now) => agent.Request(now, "leader", LockSharing.Exclusive, waits: true, Instant.Never));
         Assert.True(world.Run(TimeSpan.FromMinutes(1), () => holder.Updates.Count > 0));
         world.SlowFlush = TimeSpan.FromMilliseconds(flushMilliseconds);
         for (var writer = 0; writer < PendingChanges.MaxInFlight; writer++)
@@ -129,7 +129,7 @@ public sealed class LoadTests
     private long Request(string name)
     {
         var request = 0L;
-        _holder.Use((agent, now) => request = agent.Request(now, name, LockTerms.Exclusive, waits: true, Instant.Never));
+        _holder.Use((agent, now) => request = agent.Request(now, name, LockSharing.Exclusive, waits: true, Instant.Never));
         return request;
     }
 

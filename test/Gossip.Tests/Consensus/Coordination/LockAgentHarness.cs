@@ -44,7 +44,7 @@ internal sealed class LockAgentHarness
 
     public long Request(string name, double patience = 1000)
     {
-        var request = Agent.Request(Now, name, LockTerms.Exclusive, waits: true, Steady + TimeSpan.FromSeconds(patience));
+        var request = Agent.Request(Now, name, LockSharing.Exclusive, waits: true, Steady + TimeSpan.FromSeconds(patience));
         CarryOut();
         return request;
     }
@@ -53,7 +53,7 @@ internal sealed class LockAgentHarness
     public long Occupy(string name)
     {
         State = State.Apply(new OpenLease(new NodeInstance(new NodeId(new UInt128(0, 2)), 1), LeaseTime, ""), out var lease);
-        State = State.Apply(new RequestLock(lease.Number, 1, name, LockTerms.Exclusive, Waits: true), out _);
+        State = State.Apply(new RequestLock(lease.Number, 1, name, LockSharing.Exclusive, Waits: true), out _);
         return lease.Number;
     }
 

@@ -126,7 +126,7 @@ public sealed class LockAgentTests
     {
         _node.Request("a");
         var lease = _node.State.Locks.Leases.Keys.Single();
-        _node.State = _node.State.Apply(new RequestLock(lease, 99, "late copy", LockTerms.Exclusive, Waits: true), out _);
+        _node.State = _node.State.Apply(new RequestLock(lease, 99, "late copy", LockSharing.Exclusive, Waits: true), out _);
 
         _node.Pass(3.4);
 

@@ -16,7 +16,7 @@ public sealed class LockHostingTests
         await using var nodes = await CoordinationNodes.StartAsync();
         var first = await CoordinationNodes.LockAsync(nodes[0]);
         var waiting = CoordinationNodes.LockAsync(nodes[1]);
-        Assert.Null(await nodes[2].Coordination.AcquireAsync("job", LockTerms.Exclusive, TimeSpan.Zero, Token));
+        Assert.Null(await nodes[2].Coordination.AcquireAsync("job", LockSharing.Exclusive, TimeSpan.Zero, Token));
         await first.ConfirmAsync(Token);
         Assert.True(first.IsHeld);
         await first.ReleaseAsync();

@@ -66,13 +66,13 @@ public sealed class LockStateTests : CoordinationStateBench
         var leases = Enumerable.Range(1, 4).Select(Open).ToArray();
         foreach (var lease in leases)
         {
-            Request(lease, 1, "x", new LockTerms(Permits: 3));
+            Request(lease, 1, "x", new LockSharing(Permits: 3));
         }
 
         Assert.Equal(leases[..3], HoldersOf("x"));
         Assert.Equal(
             (CoordinationOutcome.PermitsMismatch, 3L),
-            (Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Outcome, Request(leases[0], 2, "x", new LockTerms(Permits: 2)).Number));
+            (Request(leases[0], 2, "x", new LockSharing(Permits: 2)).Outcome, Request(leases[0], 2, "x", new LockSharing(Permits: 2)).Number));
         Release(leases[1], 1);
         Assert.Equal([leases[0], leases[2], leases[3]], HoldersOf("x"));
     }
@@ -81,7 +81,7 @@ public sealed class LockStateTests : CoordinationStateBench
     public void Shared_requests_behind_an_exclusive_one_wait()
     {
         var leases = Enumerable.Range(1, 4).Select(Open).ToArray();
-        var shared = new LockTerms(IsShared: true);
+        var shared = new LockSharing(IsShared: true);
         Request(leases[0], 1, "x", shared);
         Request(leases[1], 1, "x");
         Request(leases[2], 1, "x", shared);

@@ -80,7 +80,7 @@ public sealed class LockStoreMaintenanceTests
     public void Malformed_note_is_ignored(byte[] note)
     {
         Open(1);
-        _counts.OnBecameCoordinator(_now, new RoundNote(note, TimeSpan.Zero));
+        _counts.OnBecameCoordinator(_now, new RoundMetadata(note, TimeSpan.Zero));
 
         Look(9.7);
         Assert.Single(_state.Locks.Leases);
@@ -202,8 +202,8 @@ public sealed class LockStoreMaintenanceTests
     public void Only_nodes_that_wait_or_watch_get_events()
     {
         var (a, b, watcher) = (Open(1), Open(2), Open(3));
-        Apply(new RequestLock(a, 1, "x", LockTerms.Exclusive, Waits: true));
-        Apply(new RequestLock(b, 4, "x", LockTerms.Exclusive, Waits: true));
+        Apply(new RequestLock(a, 1, "x", LockSharing.Exclusive, Waits: true));
+        Apply(new RequestLock(b, 4, "x", LockSharing.Exclusive, Waits: true));
         _counts.OnChosen(_now, _state);
         Assert.Equal([Node(1), Node(2), Node(3), Node(1)], _counts.Events.Select(item => item.To)); // the notifications of an earlier coordinator are not known
         Assert.Equal((a, 1L), (_counts.Events[^1].Event.Lease, _counts.Events[^1].Event.Request));
@@ -221,7 +221,7 @@ public sealed class LockStoreMaintenanceTests
         Assert.Equal((Node(3), new CoordinationEvent(0, 0, 0, _state.Version)), Assert.Single(_counts.Events));
         _counts.Events.Clear();
 
-        Apply(new RequestLock(a, 2, "free", LockTerms.Exclusive, Waits: true));
+        Apply(new RequestLock(a, 2, "free", LockSharing.Exclusive, Waits: true));
         Apply(new SetWatching(watcher, Watches: false));
         _counts.OnChosen(_now, _state);
         Assert.Empty(_counts.Events); // the answer contains the grant
@@ -290,7 +290,7 @@ public sealed class LockStoreMaintenanceTests
 
     private void HandOver(double secondsWithoutCoordinator)
     {
-        var note = new RoundNote(_counts.CreateNote(_now), TimeSpan.FromSeconds(secondsWithoutCoordinator));
+        var note = new RoundMetadata(_counts.CreateNote(_now), TimeSpan.FromSeconds(secondsWithoutCoordinator));
         _now += note.Age;
         _counts.OnBecameCoordinator(_now, note);
     }

@@ -69,7 +69,7 @@ internal sealed class MemoryNode : ICoordination
     /// <summary>Lets the node's locks expire by its own clock. The voters still list them.</summary>
     public void Expire() => _expire?.Invoke();
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockSharing terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long lease, request;
         CoordinationResult result;

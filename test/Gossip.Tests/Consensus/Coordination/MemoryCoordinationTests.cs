@@ -12,9 +12,9 @@ public sealed class MemoryCoordinationTests
     public async Task Lock_goes_to_the_next_node_after_a_release()
     {
         var (a, b) = (_cluster.AddNode(), _cluster.AddNode());
-        var first = await a.AcquireAsync("x", LockTerms.Exclusive, Timeout.InfiniteTimeSpan, CancellationToken.None);
-        Assert.Null(await b.AcquireAsync("x", LockTerms.Exclusive, TimeSpan.Zero, CancellationToken.None));
-        var waiting = b.AcquireAsync("x", LockTerms.Exclusive, Timeout.InfiniteTimeSpan, CancellationToken.None);
+        var first = await a.AcquireAsync("x", LockSharing.Exclusive, Timeout.InfiniteTimeSpan, CancellationToken.None);
+        Assert.Null(await b.AcquireAsync("x", LockSharing.Exclusive, TimeSpan.Zero, CancellationToken.None));
+        var waiting = b.AcquireAsync("x", LockSharing.Exclusive, Timeout.InfiniteTimeSpan, CancellationToken.None);
         Assert.False(waiting.IsCompleted);
 
         await first!.ReleaseAsync();
@@ -28,7 +28,7 @@ public sealed class MemoryCoordinationTests
     public async Task Lock_is_lost_when_the_lease_ends()
     {
         var node = _cluster.AddNode();
-        var held = await node.AcquireAsync("x", LockTerms.Exclusive, Timeout.InfiniteTimeSpan, CancellationToken.None);
+        var held = await node.AcquireAsync("x", LockSharing.Exclusive, Timeout.InfiniteTimeSpan, CancellationToken.None);
         var lost = new TaskCompletionSource();
         held!.Lost.Register(lost.SetResult);
 

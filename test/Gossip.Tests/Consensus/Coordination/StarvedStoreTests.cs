@@ -61,9 +61,9 @@ public sealed class StarvedStoreTests
         {
             for (var i = 0; i < 3; i++)
             {
-                var usage = Announced(node, UsageNotice.MetadataKey);
-                cache.Set($"{i}", new byte[UsageNotice.Step], new DistributedCacheEntryOptions());
-                StarvedPool.WaitUntil(() => Announced(node, UsageNotice.MetadataKey) != usage);
+                var usage = Announced(node, UsageAnnouncement.MetadataKey);
+                cache.Set($"{i}", new byte[UsageAnnouncement.Step], new DistributedCacheEntryOptions());
+                StarvedPool.WaitUntil(() => Announced(node, UsageAnnouncement.MetadataKey) != usage);
             }
 
             StarvedPool.WaitUntil(() => Announced(node, NodeCoordination.Role.Keys.Notice) is not null);

@@ -192,7 +192,8 @@ public sealed class StoreBackupTests
 
         await ImportAsync(await ExportAsync(), new() { Overwrite = overwrite });
 
-        Assert.Equal(["new", "new", "new", "old", "new"], (await _new.Store.Unrestricted.ListAsync(cancellationToken: Token)).Select(static entry => entry.ReadText()));
+        Assert.Equal(
+            ["new", "new", "new", "old", "new"], (await _new.Store.Unrestricted.ListAsync(cancellationToken: Token)).Select(static entry => entry.ReadText()));
         await _new.Store.Unrestricted.SetAsync("schedules/of the application", "changed", Token);
         var error = await Assert.ThrowsAsync<StoreBackupException>(async () => await ImportAsync(await ExportAsync()));
         Assert.Equal(StoreBackupFailure.KeyExists, error.Failure);

@@ -340,7 +340,7 @@ public sealed class TakeoverTests
     private static long Request(CoordinationNode node)
     {
         var request = 0L;
-        node.Use((agent, now) => request = agent.Request(now, "leader", LockTerms.Exclusive, waits: true, Instant.Never));
+        node.Use((agent, now) => request = agent.Request(now, "leader", LockSharing.Exclusive, waits: true, Instant.Never));
         return request;
     }
 

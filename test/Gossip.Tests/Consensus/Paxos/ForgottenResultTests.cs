@@ -69,11 +69,11 @@ public sealed class ForgottenResultTests
         var applied = Empty.Apply(new Batch { Changes = [First] })!;
         var expired = Reread(applied.Apply(Reread(new Batch { Expired = [First.Id.Session], Forgotten = applied.Serial }))!);
 
-        Assert.Equal(ChangeOutcome.Done, new Evaluation(applied).Run(First, out _, Empty.Serial));
-        Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(expired).Run(First, out _, Empty.Serial));
-        Assert.Equal(ChangeOutcome.Applied, new Evaluation(expired).Run(Next(applied), out _, applied.Serial));
-        Assert.Equal(ChangeOutcome.NeedsSerial, new Evaluation(expired).Run(Next(applied), out _, Proposal.NoSerial));
-        Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(expired).Run(Next(applied), out _, expired.Serial + 1));
+        Assert.Equal(ChangeOutcome.Done, new BatchEvaluator(applied).Run(First, out _, Empty.Serial));
+        Assert.Equal(ChangeOutcome.Forgotten, new BatchEvaluator(expired).Run(First, out _, Empty.Serial));
+        Assert.Equal(ChangeOutcome.Applied, new BatchEvaluator(expired).Run(Next(applied), out _, applied.Serial));
+        Assert.Equal(ChangeOutcome.NeedsSerial, new BatchEvaluator(expired).Run(Next(applied), out _, Proposal.NoSerial));
+        Assert.Equal(ChangeOutcome.Forgotten, new BatchEvaluator(expired).Run(Next(applied), out _, expired.Serial + 1));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class ForgottenResultTests
         var applied = Empty.Apply(new Batch { Changes = [First] })!;
         var again = applied.Apply([new Batch { Expired = [First.Id.Session], Forgotten = applied.Serial }, new Batch { Changes = [Next(applied)] }])!;
 
-        Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(again).Run(First, out _, Empty.Serial));
+        Assert.Equal(ChangeOutcome.Forgotten, new BatchEvaluator(again).Run(First, out _, Empty.Serial));
     }
 
     [Fact]
@@ -90,20 +90,20 @@ public sealed class ForgottenResultTests
     {
         var expired = Empty.Apply([new Batch { Changes = [First] }, new Batch { Expired = [First.Id.Session] }])!;
 
-        Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(expired).Run(First, out _, Empty.Serial));
+        Assert.Equal(ChangeOutcome.Forgotten, new BatchEvaluator(expired).Run(First, out _, Empty.Serial));
     }
 
     [Fact]
     public void Change_stays_refused_in_the_next_epoch_and_in_a_successor()
     {
         var expired = Empty.Apply([new Batch { Changes = [First] }, new Batch { Expired = [First.Id.Session], Seal = [BootstrapSetup.Acceptor(1)] }])!;
-        var evaluation = new Evaluation(RegisterValue.CreateInitial(Empty.Configuration, TableState.Empty));
+        var evaluation = new BatchEvaluator(RegisterValue.CreateInitial(Empty.Configuration, TableState.Empty));
         evaluation.Inherit(expired.Sessions, expired.Forgotten);
         var successor = evaluation.Finish(new HistoryId(Guid.NewGuid(), Empty.HistoryId.Incarnation, 1), [], []).Value;
 
-        Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(expired.OpenNextEpoch()).Run(First, out _, Empty.Serial));
-        Assert.Equal(ChangeOutcome.Forgotten, new Evaluation(successor).Run(First, out _, Empty.Serial));
-        Assert.Equal(ChangeOutcome.Applied, new Evaluation(successor).Run(First, out _, expired.Serial));
+        Assert.Equal(ChangeOutcome.Forgotten, new BatchEvaluator(expired.OpenNextEpoch()).Run(First, out _, Empty.Serial));
+        Assert.Equal(ChangeOutcome.Forgotten, new BatchEvaluator(successor).Run(First, out _, Empty.Serial));
+        Assert.Equal(ChangeOutcome.Applied, new BatchEvaluator(successor).Run(First, out _, expired.Serial));
     }
 
     /// <summary>Released versions read and write every entry of the expired sessions, and drop unknown fields before they compute the digest.</summary>
@@ -131,7 +131,7 @@ public sealed class ForgottenResultTests
     private static Change Next(RegisterValue value) => Insert(sequence: 2, ((TableState)value.State).Version);
 
     private static Change Insert(ulong sequence, TableVersion version) => new(
-        new ChangeId(AgreementCluster.Life(1), sequence),
+        new ChangeId(PaxosCluster.Life(1), sequence),
         1,
         TableFormat.Encode(new InsertRow(version, $"{sequence}", new byte[1], IsTerminal: false, Floor: 0)));
 

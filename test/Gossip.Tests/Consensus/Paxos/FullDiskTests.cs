@@ -11,7 +11,7 @@ public sealed class FullDiskTests
 {
     private const int Nodes = 3;
 
-    private readonly AgreementEngines _cluster = new(7);
+    private readonly PaxosEngines _cluster = new(7);
 
     [Fact]
     public void Table_resumes_when_all_full_disks_have_space_again()
@@ -37,7 +37,7 @@ public sealed class FullDiskTests
         Assert.Equal("after before", _cluster.Keys(1));
     }
 
-    private void ForAll(Action<AgreementEngine, Instant> change)
+    private void ForAll(Action<PaxosEngine, Instant> change)
     {
         for (var node = 0; node < Nodes; node++)
         {

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Paxos;
 /// <summary>One engine whose store has a register. The test provides the messages of all other nodes.</summary>
 internal sealed class LonelyEngine
 {
-    private readonly AgreementSetup _setup;
+    private readonly PaxosSetup _setup;
     private Ticket _ticket;
 
     /// <param name="node">The number of the node. Nodes 0, 1 and 2 vote.</param>
@@ -27,7 +27,7 @@ internal sealed class LonelyEngine
         }
 
         then?.Invoke(acceptor);
-        Engine = new AgreementEngine(_setup, acceptor, Outbox);
+        Engine = new PaxosEngine(_setup, acceptor, Outbox);
         Engine.Start(Now);
     }
 
@@ -46,19 +46,19 @@ internal sealed class LonelyEngine
 
     public Instant Now { get; private set; } = Instant.Zero + TimeSpan.FromHours(1);
 
-    public AgreementOutbox Outbox { get; } = new();
+    public PaxosOutbox Outbox { get; } = new();
 
-    public AgreementEngine Engine { get; }
+    public PaxosEngine Engine { get; }
 
     /// <summary>A member that is here and belongs to the register.</summary>
-    public static AgreementPeer Here(int node, int store = 1, Configuration? tells = null, HistoryId? historyId = null) =>
+    public static PaxosPeer Here(int node, int store = 1, Configuration? tells = null, HistoryId? historyId = null) =>
         Peer(Founder(node, Listed(3), replica: store)) is var peer
             ? peer with { Notice = peer.Notice! with { HistoryId = historyId ?? HistoryId, Configuration = tells } }
             : peer;
 
-    public static AgreementPeer Gone(int node) => Here(node) with { Presence = PeerPresence.Dead };
+    public static PaxosPeer Gone(int node) => Here(node) with { Presence = PeerPresence.Dead };
 
-    public void Hears(params AgreementPeer[] peers) => Engine.OnPeers(Now, _setup.IsDurable ? peers : peers.Select(InMemory));
+    public void Hears(params PaxosPeer[] peers) => Engine.OnPeers(Now, _setup.IsDurable ? peers : peers.Select(InMemory));
 
     public void Wait(double seconds)
     {
@@ -119,5 +119,5 @@ internal sealed class LonelyEngine
         return _ticket;
     }
 
-    private static AgreementPeer InMemory(AgreementPeer peer) => peer with { Notice = peer.Notice is { } notice ? notice with { IsDurable = false } : null };
+    private static PaxosPeer InMemory(PaxosPeer peer) => peer with { Notice = peer.Notice is { } notice ? notice with { IsDurable = false } : null };
 }

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Paxos;
 
 public sealed class ReconfigurationTests
 {
-    private AgreementCluster _cluster = new(acceptors: 6, seats: 1);
+    private PaxosCluster _cluster = new(acceptors: 6, seats: 1);
     private ulong _sequence;
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class ReconfigurationTests
             Submit(proposer, $"in{epoch}");
         }
 
-        Assert.Equal("a in2 in3 in4 in5", AgreementCluster.Text(proposer.Chosen));
+        Assert.Equal("a in2 in3 in4 in5", PaxosCluster.Text(proposer.Chosen));
         Assert.All(_cluster.Reconfigured, ended => Assert.True(ended.Succeeded));
         Assert.False(_cluster[4].IsVoter);
     }
@@ -31,17 +31,17 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Lost_store_is_replaced_in_the_next_epoch()
     {
-        _cluster = new AgreementCluster(acceptors: 4, seats: 3);
+        _cluster = new PaxosCluster(acceptors: 4, seats: 3);
         var proposer = _cluster.Proposer(10);
         Submit(proposer, "a");
-        _cluster.Replace(2, new Acceptor(AgreementCluster.Id(3, store: 2)));
+        _cluster.Replace(2, new Acceptor(PaxosCluster.Id(3, store: 2)));
         Submit(proposer, "b");
         Assert.Equal(_cluster.Ids[2], _cluster.Lost.Distinct().Single());
 
-        Reconfigure(proposer, [_cluster.Ids[0], _cluster.Ids[1], AgreementCluster.Id(3, store: 2)]);
+        Reconfigure(proposer, [_cluster.Ids[0], _cluster.Ids[1], PaxosCluster.Id(3, store: 2)]);
         Submit(proposer, "c");
 
-        Assert.Equal("a b c", AgreementCluster.Text(_cluster[2].Value));
+        Assert.Equal("a b c", PaxosCluster.Text(_cluster[2].Value));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class ReconfigurationTests
         _cluster.Deaf.Add(_cluster.Ids[2]);
 
         Reconfigure(proposer, _cluster.Ids[..3]);
-        _cluster.Pass(AgreementCluster.Timing.StageTimeout * 2);
+        _cluster.Pass(PaxosCluster.Timing.StageTimeout * 2);
 
         Assert.False(Assert.Single(_cluster.Reconfigured).Succeeded);
         Assert.Equal(1, proposer.Register.Epoch);
@@ -69,7 +69,7 @@ public sealed class ReconfigurationTests
         Assert.Empty(_cluster.Reconfigured);
 
         _cluster.Loses = _ => false;
-        _cluster.Pass(AgreementCluster.Timing.StageResendInterval);
+        _cluster.Pass(PaxosCluster.Timing.StageResendInterval);
 
         Assert.True(Assert.Single(_cluster.Reconfigured).Succeeded);
         Assert.Equal(2, proposer.Register.Epoch);
@@ -78,13 +78,13 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Voter_with_a_lost_store_cannot_become_the_only_voter()
     {
-        _cluster = new AgreementCluster(acceptors: 3, seats: 3);
+        _cluster = new PaxosCluster(acceptors: 3, seats: 3);
         var proposer = _cluster.Proposer(10);
         Submit(proposer, "a");
-        _cluster.Replace(0, new Acceptor(AgreementCluster.Id(1, store: 2)));
+        _cluster.Replace(0, new Acceptor(PaxosCluster.Id(1, store: 2)));
 
         Reconfigure(proposer, _cluster.Ids[..1]);
-        _cluster.Pass(AgreementCluster.Timing.StageTimeout * 2);
+        _cluster.Pass(PaxosCluster.Timing.StageTimeout * 2);
 
         Assert.Equal(1, proposer.Register.Epoch);
         Submit(proposer, "b");
@@ -93,7 +93,7 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Epoch_is_opened_by_another_proposer_if_the_first_one_dies()
     {
-        _cluster = new AgreementCluster(acceptors: 4, seats: 3);
+        _cluster = new PaxosCluster(acceptors: 4, seats: 3);
         var first = _cluster.Proposer(10);
         Submit(first, "a");
         _cluster.Loses = request => request is Install;
@@ -103,15 +103,15 @@ public sealed class ReconfigurationTests
 
         _cluster.Loses = _ => false;
         var second = _cluster.Proposer(11);
-        Assert.Equal(Verdict.Decided, _cluster.Insist(second, AgreementCluster.Change(11, 1, "b")).Verdict);
-        Assert.Equal("a b", AgreementCluster.Text(second.Chosen));
-        Assert.Equal((2, "a b"), (second.Register.Epoch, AgreementCluster.Text(second.Chosen)));
+        Assert.Equal(Verdict.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Verdict);
+        Assert.Equal("a b", PaxosCluster.Text(second.Chosen));
+        Assert.Equal((2, "a b"), (second.Register.Epoch, PaxosCluster.Text(second.Chosen)));
     }
 
     [Fact]
     public void Removed_voters_stay_until_the_next_epoch_opens()
     {
-        _cluster = new AgreementCluster(acceptors: 4, seats: 3);
+        _cluster = new PaxosCluster(acceptors: 4, seats: 3);
         var first = _cluster.Proposer(10);
         Submit(first, "a");
         _cluster.Loses = request => request is Install && request.To == _cluster.Ids[3];
@@ -121,8 +121,8 @@ public sealed class ReconfigurationTests
         Assert.Equal(1, _cluster[0].Register.Epoch);
         _cluster.Loses = _ => false;
         var second = _cluster.Proposer(11);
-        Assert.Equal(Verdict.Decided, _cluster.Insist(second, AgreementCluster.Change(11, 1, "b")).Verdict);
-        Assert.Equal("a b", AgreementCluster.Text(second.Chosen));
+        Assert.Equal(Verdict.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Verdict);
+        Assert.Equal("a b", PaxosCluster.Text(second.Chosen));
         Assert.Equal(2, _cluster[0].Register.Epoch);
     }
 
@@ -131,28 +131,28 @@ public sealed class ReconfigurationTests
     {
         var (_, second) = SealAndInstall(only: 1);
 
-        Assert.Equal(Verdict.Decided, _cluster.Insist(second, AgreementCluster.Change(11, 1, "b")).Verdict);
-        Assert.Equal("a b", AgreementCluster.Text(second.Chosen));
-        Assert.Equal("a b", AgreementCluster.Text(_cluster[3].Value));
+        Assert.Equal(Verdict.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Verdict);
+        Assert.Equal("a b", PaxosCluster.Text(second.Chosen));
+        Assert.Equal("a b", PaxosCluster.Text(_cluster[3].Value));
     }
 
     [Fact]
     public void Epoch_is_opened_again_if_its_only_installed_voter_is_lost()
     {
         var (_, second) = SealAndInstall(only: 3);
-        _cluster.Submit(second, new Change(new ChangeId(AgreementCluster.Life(11), 1), 1, default));
+        _cluster.Submit(second, new Change(new ChangeId(PaxosCluster.Life(11), 1), 1, default));
         var opening = _cluster[3].Value!;
         second.Follow(_cluster.Now, opening.GetRegisterId(default), opening.Configuration, null);
         _cluster.Deaf.Add(_cluster.Ids[3]);
         var third = _cluster.Proposer(12);
         third.Follow(_cluster.Now, opening.GetRegisterId(default), opening.Configuration, null);
 
-        third.Submit(_cluster.Now, new Ticket(100), AgreementCluster.Change(12, 1, "b"), Instant.Never, takeOver: true);
+        third.Submit(_cluster.Now, new Ticket(100), PaxosCluster.Change(12, 1, "b"), Instant.Never, takeOver: true);
         _cluster.Run();
-        _cluster.Pass(AgreementCluster.Timing.ResendInterval * 4);
+        _cluster.Pass(PaxosCluster.Timing.ResendInterval * 4);
 
         Assert.Equal(Verdict.Decided, _cluster.Settled.Find(settled => settled.Ticket == new Ticket(100)).Verdict);
-        Assert.Equal((2, "a b"), (third.Register.Epoch, AgreementCluster.Text(third.Chosen)));
+        Assert.Equal((2, "a b"), (third.Register.Epoch, PaxosCluster.Text(third.Chosen)));
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class ReconfigurationTests
     {
         var founders = new Guid(5, 5, 5, 5, 5, 5, 5, 5, 5, 5, 5);
         ImmutableArray<AcceptorId> seats = [.. Enumerable.Range(1, 3).Select(i => new AcceptorId(new NodeId((ulong)(1000 + i)), founders))];
-        _cluster = new AgreementCluster(acceptors: 3, seats: 0);
+        _cluster = new PaxosCluster(acceptors: 3, seats: 0);
         var founding = Configuration.Of(0, seats);
         for (var i = 0; i < seats.Length; i++)
         {
@@ -182,13 +182,13 @@ public sealed class ReconfigurationTests
             }
 
             _cluster.Run();
-            _cluster.Pass(AgreementCluster.Timing.BackoffMax);
+            _cluster.Pass(PaxosCluster.Timing.BackoffMax);
         }
 
         Assert.All(rivals, rival => Assert.Equal(1, rival.Register.Epoch));
         Assert.Equal(rivals[0].Register, rivals[1].Register);
         Assert.Equal(_cluster.Ids, rivals[0].Configuration!.Acceptors);
-        Assert.Equal(Verdict.Decided, _cluster.Submit(rivals[1], AgreementCluster.Change(11, 1, "a")).Verdict);
+        Assert.Equal(Verdict.Decided, _cluster.Submit(rivals[1], PaxosCluster.Change(11, 1, "a")).Verdict);
         Assert.All(_cluster.Ids, (_, i) => Assert.Equal(rivals[0].Register, _cluster[i].Register));
     }
 
@@ -198,7 +198,7 @@ public sealed class ReconfigurationTests
     {
         var founders = new Guid(5, 5, 5, 5, 5, 5, 5, 5, 5, 5, 5);
         ImmutableArray<AcceptorId> seats = [.. Enumerable.Range(1, 3).Select(i => new AcceptorId(new NodeId((ulong)(1000 + i)), founders))];
-        _cluster = new AgreementCluster(acceptors: 3, seats: 0);
+        _cluster = new PaxosCluster(acceptors: 3, seats: 0);
         var founding = Configuration.Of(0, seats);
         for (var i = 0; i < seats.Length; i++)
         {
@@ -214,7 +214,7 @@ public sealed class ReconfigurationTests
             historyId,
             [_cluster.Ids[0], _cluster.Ids[1] with { ReplicaId = founders }, _cluster.Ids[2] with { ReplicaId = founders }]);
         _cluster.Run();
-        _cluster.Pass(AgreementCluster.Timing.StageTimeout * 2);
+        _cluster.Pass(PaxosCluster.Timing.StageTimeout * 2);
         Assert.Equal((0, false), (proposer.Register.Epoch, proposer.IsReconfiguring));
 
         proposer.CreateRegister(_cluster.Now, historyId, [_cluster.Ids[0], _cluster.Ids[1], _cluster.Ids[2] with { ReplicaId = founders }]);
@@ -231,7 +231,7 @@ public sealed class ReconfigurationTests
     {
         var founders = new Guid(5, 5, 5, 5, 5, 5, 5, 5, 5, 5, 5);
         var seat = new AcceptorId(new NodeId(1001), founders);
-        _cluster = new AgreementCluster(acceptors: 1, seats: 0);
+        _cluster = new PaxosCluster(acceptors: 1, seats: 0);
         _cluster.Founders[seat] = _cluster.Ids[0];
         var founding = Configuration.Of(0, [seat]);
         Assert.NotNull(_cluster[0].Bind(founders, seat, RegisterValue.CreateInitial(founding, Notes.None)));
@@ -240,7 +240,7 @@ public sealed class ReconfigurationTests
 
         proposer.CreateRegister(
             _cluster.Now,
-            new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), AgreementCluster.Incarnation, 1),
+            new HistoryId(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), PaxosCluster.Incarnation, 1),
             [_cluster.Ids[0]],
             new SuccessorContent(Sessions.None, new byte[size], "a test"));
         _cluster.Run();
@@ -254,7 +254,7 @@ public sealed class ReconfigurationTests
     /// <summary>The epoch is sealed, but only one acceptor of the next one was brought in when the proposer died.</summary>
     private (Proposer First, Proposer Second) SealAndInstall(int only)
     {
-        _cluster = new AgreementCluster(acceptors: 4, seats: 3);
+        _cluster = new PaxosCluster(acceptors: 4, seats: 3);
         var first = _cluster.Proposer(10);
         Submit(first, "a");
         _cluster.Loses = request => request is Install && request.To != _cluster.Ids[only];
@@ -271,5 +271,5 @@ public sealed class ReconfigurationTests
     }
 
     private void Submit(Proposer proposer, string text) =>
-        Assert.Equal(Verdict.Decided, _cluster.Submit(proposer, AgreementCluster.Change(10, ++_sequence, text)).Verdict);
+        Assert.Equal(Verdict.Decided, _cluster.Submit(proposer, PaxosCluster.Change(10, ++_sequence, text)).Verdict);
 }

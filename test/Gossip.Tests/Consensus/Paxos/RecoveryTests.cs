@@ -8,10 +8,10 @@ using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Paxos;
 
-/// <summary>Recovery by an operator in <c>AgreementEngine</c>, when the loss of the majority cannot be proven.</summary>
+/// <summary>Recovery by an operator in <c>PaxosEngine</c>, when the loss of the majority cannot be proven.</summary>
 public sealed class RecoveryTests
 {
-    private readonly AgreementEngines _cluster = new(11);
+    private readonly PaxosEngines _cluster = new(11);
 
     [Fact]
     public void Recovery_creates_a_successor_without_the_unreachable_majority()
@@ -69,8 +69,8 @@ public sealed class RecoveryTests
         Assert.Equal(parent.Incarnation, _cluster[0].Engine.HistoryId.Incarnation);
         Assert.Equal("a b old", _cluster.Keys(1));
         Assert.Equal("a b new", _cluster.Keys(2));
-        Assert.True(_cluster.Saw(0, AgreementEventKind.RivalSuccessor) && _cluster.Saw(1, AgreementEventKind.RivalSuccessor));
-        Assert.Equal(1, _cluster[0].Events.Count(happened => happened.Kind == AgreementEventKind.RivalSuccessor));
+        Assert.True(_cluster.Saw(0, PaxosEventKind.RivalSuccessor) && _cluster.Saw(1, PaxosEventKind.RivalSuccessor));
+        Assert.Equal(1, _cluster[0].Events.Count(happened => happened.Kind == PaxosEventKind.RivalSuccessor));
     }
 
     /// <summary>A member sends to a coordinator that follows a successor by now, while the member's own register still has its majority.</summary>
@@ -117,7 +117,7 @@ public sealed class RecoveryTests
 
         _cluster.Heal();
         _cluster.Run(5);
-        Assert.True(_cluster.Saw(2, AgreementEventKind.RivalSuccessor) && _cluster.Saw(3, AgreementEventKind.RivalSuccessor));
+        Assert.True(_cluster.Saw(2, PaxosEventKind.RivalSuccessor) && _cluster.Saw(3, PaxosEventKind.RivalSuccessor));
         Assert.NotEqual(_cluster[2].Engine.HistoryId.Incarnation, _cluster[3].Engine.HistoryId.Incarnation);
         Assert.Null(_cluster[2].Engine.Diagnosis.DescribeSupersedingRegister());
 
@@ -150,7 +150,7 @@ public sealed class RecoveryTests
 
         Assert.Contains("a majority", Ask(3, recovers: true).Refusal, StringComparison.Ordinal);
         Assert.Equal(_cluster[2].Engine.HistoryId, _cluster[3].Engine.HistoryId);
-        Assert.False(_cluster.Saw(2, AgreementEventKind.RivalSuccessor) || _cluster.Saw(3, AgreementEventKind.RivalSuccessor));
+        Assert.False(_cluster.Saw(2, PaxosEventKind.RivalSuccessor) || _cluster.Saw(3, PaxosEventKind.RivalSuccessor));
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class RecoveryTests
 
         Assert.Single(_cluster.Members.Values.Select(member => member.Engine.HistoryId).Distinct());
         Assert.Equal(parent.Incarnation, _cluster[0].Engine.HistoryId.Parent);
-        Assert.True(_cluster.Saw(0, AgreementEventKind.Superseded) && _cluster.Saw(1, AgreementEventKind.Superseded));
+        Assert.True(_cluster.Saw(0, PaxosEventKind.Superseded) && _cluster.Saw(1, PaxosEventKind.Superseded));
         Assert.Equal("a b", _cluster.Keys(1));
     }
 
@@ -218,7 +218,7 @@ public sealed class RecoveryTests
     public void Recovery_is_refused_while_bootstrap_nodes_may_create_a_successor()
     {
         var engine = new LonelyEngine(3, hasSeat: false, isDurable: false);
-        AgreementPeer[] lost = [Lost(0), Lost(1), LonelyEngine.Here(2, tells: LonelyEngine.Seats)];
+        PaxosPeer[] lost = [Lost(0), Lost(1), LonelyEngine.Here(2, tells: LonelyEngine.Seats)];
         engine.Hears(lost);
         engine.Wait(1);
         engine.Survey(recovers: true);
@@ -228,7 +228,7 @@ public sealed class RecoveryTests
         engine.Survey(recovers: true);
         Assert.Empty(engine.Outbox.Surveys); // it is asked what there is
 
-        static AgreementPeer Lost(int node) =>
+        static PaxosPeer Lost(int node) =>
             LonelyEngine.Here(node, store: 2) is var peer ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 1 } } : peer;
     }
 

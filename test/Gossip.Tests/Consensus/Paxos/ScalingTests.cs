@@ -4,10 +4,10 @@ using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Paxos;
 
-/// <summary>Tests how <c>AgreementEngine</c> keeps the table when nodes shut down in order and start again.</summary>
+/// <summary>Tests how <c>PaxosEngine</c> keeps the table when nodes shut down in order and start again.</summary>
 public sealed class ScalingTests
 {
-    private readonly AgreementEngines _cluster = new(3);
+    private readonly PaxosEngines _cluster = new(3);
 
     [Theory]
     [InlineData(true)]

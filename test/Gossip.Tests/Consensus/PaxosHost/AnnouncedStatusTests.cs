@@ -25,7 +25,7 @@ public sealed class AnnouncedStatusTests
         Assert.Equal(isAdvised, status.Diagnosis.Contains("`gossip table recover`", StringComparison.Ordinal));
     }
 
-    private static ClusterMember Member(int node, MemberState state, AgreementNotice? notice = null, bool isLocal = false) => new()
+    private static ClusterMember Member(int node, MemberState state, PaxosAnnouncement? notice = null, bool isLocal = false) => new()
     {
         Instance = new NodeInstance(LonelyEngine.Here(node).Id, 1),
         Address = new IPEndPoint(IPAddress.Loopback, 1 + node),

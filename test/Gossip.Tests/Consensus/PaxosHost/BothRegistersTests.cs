@@ -78,12 +78,12 @@ public sealed class BothRegistersTests
 
         // A voter that replays its lock store announces only its store for the table.
         await cluster.AddAsync("b", static options => options.Table = null, Token);
-        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { ReplicaId = store, OffersVote = true, IsDurable = true });
+        await AnnounceAsync(cluster, "b", NodeTable.Role, new PaxosAnnouncement { ReplicaId = store, OffersVote = true, IsDurable = true });
         await UntilEngineAsync(cluster, engine => engine.Peers.GetValueOrDefault(cluster.IdOf("b")) is { IsPresent: true, Notice: null });
         var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token));
         Assert.Contains("is still opening the store", refusal.Message, StringComparison.Ordinal);
 
-        await AnnounceAsync(cluster, "b", NodeTable.Role, new AgreementNotice { ReplicaId = Guid.NewGuid(), OffersVote = true, IsDurable = true });
+        await AnnounceAsync(cluster, "b", NodeTable.Role, new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), OffersVote = true, IsDurable = true });
         Assert.Equal(1, (await cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token)).Ordinal);
     }
 
@@ -94,7 +94,7 @@ public sealed class BothRegistersTests
         var ordinal = 0;
         foreach (var name in new[] { "b", "c", "b" })
         {
-            var notice = new AgreementNotice { ReplicaId = Guid.NewGuid(), HistoryId = new HistoryId(Guid.NewGuid(), Guid.NewGuid(), ++ordinal) };
+            var notice = new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), HistoryId = new HistoryId(Guid.NewGuid(), Guid.NewGuid(), ++ordinal) };
             await AnnounceAsync(cluster, name, NodeCoordination.Role, notice);
 
             var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(cluster["a"].RecoverAsync(Token), Token));
@@ -103,7 +103,7 @@ public sealed class BothRegistersTests
     }
 
     /// <summary>Announces a notice in a node's name, and waits until "a" has it.</summary>
-    private static async Task AnnounceAsync(GossipTestCluster cluster, string name, RegisterRole role, AgreementNotice notice)
+    private static async Task AnnounceAsync(GossipTestCluster cluster, string name, RegisterRole role, PaxosAnnouncement notice)
     {
         await cluster.RunAsync(cluster[name].Context.AnnounceAsync(role.Keys.Notice, notice.Encode(), Token), Token);
         await cluster.UntilAsync(
@@ -113,7 +113,7 @@ public sealed class BothRegistersTests
     }
 
     /// <summary>Waits for a state of the lock store's engine on "a".</summary>
-    private static async Task UntilEngineAsync(GossipTestCluster cluster, Func<AgreementEngine, bool> condition)
+    private static async Task UntilEngineAsync(GossipTestCluster cluster, Func<PaxosEngine, bool> condition)
     {
         while (!await cluster.RunAsync(cluster["a"].Coordination.Host!.Agreement.Pump.InvokeAsync((engine, _) => condition(engine), Token), Token))
         {

@@ -80,7 +80,7 @@ public sealed class DurableVotersTests
         (options.Profile, options.Table) = (GossipProfile.Lan, new TableOptions { Founding = founding, DataDirectory = nodes.DirectoryOf(index) }));
 
     /// <summary>Waits until the second node has the voter's value, and its disk has finished the write.</summary>
-    private static Task AwaitCopyAsync(AgreementHost voter, AgreementHost second) => Awaiting.UntilAsync(async () =>
+    private static Task AwaitCopyAsync(RegisterHost voter, RegisterHost second) => Awaiting.UntilAsync(async () =>
     {
         var latest = await voter.Pump.InvokeAsync(static (engine, _) => engine.Acceptor.Value!.Position, Token);
         return (await voter.Succession.SurveyAsync(recover: false, Token)).Copies.Any(copy => copy.From == second.Setup.Acceptor && copy.Position == latest);

@@ -192,7 +192,7 @@ public sealed class NodeVotersTests
         await cluster.RunAsync(node.Store.IncrementAsync("writes", 1, cancellationToken: Token), Token);
     }
 
-    private static Task<bool> FailStoreAsync(AgreementHost register) => register.Pump.InvokeAsync(
+    private static Task<bool> FailStoreAsync(RegisterHost register) => register.Pump.InvokeAsync(
         static (engine, now) =>
         {
             engine.OnStorageFailed(now, "the disk is full");

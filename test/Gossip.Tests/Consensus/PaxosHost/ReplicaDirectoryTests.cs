@@ -97,7 +97,8 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
     {
         var identity = new ReplicaIdentity(ReplicaIdentity.SmallVersion, Guid.NewGuid(), new NodeId(1), OpenCount: 1, IsOutdated: false, Guid.NewGuid(), null);
         var earlier = new ReplicaDirectory("root", 1, Identity: identity);
-        var standby = new ReplicaDirectory("root/replica-2", 2, Identity: identity, Note: new ReplicaNote("", HasTable: true, 0, Epoch: 1, IsVoter: false, ""));
+        var standby =
+            new ReplicaDirectory("root/replica-2", 2, Identity: identity, Note: new ReplicaMetadata("", HasTable: true, 0, Epoch: 1, IsVoter: false, ""));
 
         Assert.Same(earlier, DirectoryRule.Choose(new GossipOptions(), "root", [earlier, standby]));
         var error = Assert.Throws<TableStoreException>(() => DirectoryRule.Choose(new GossipOptions(), "root", [earlier with { IsInUse = true }]));
@@ -153,7 +154,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
     {
         using var log = new LogLines();
         await using var cluster = await GossipTestCluster.StartAsync(["a", "b", "c"], options => options.Table!.DataDirectory = Root, log, Token);
-        await cluster.AdvanceAsync(ReplicaKeeper.UnusedDelay * 2, Token);
+        await cluster.AdvanceAsync(ReplicaMetadataWriter.UnusedDelay * 2, Token);
         Assert.Equal(0, log.Count("belong to replicas that are not running"));
         foreach (var name in cluster.Nodes.Keys.ToList())
         {
@@ -161,7 +162,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         }
 
         var node = await cluster.AddAsync("a", cancellationToken: Token);
-        await cluster.AdvanceAsync(ReplicaKeeper.UnusedDelay * 2, Token);
+        await cluster.AdvanceAsync(ReplicaMetadataWriter.UnusedDelay * 2, Token);
 
         var unused = $"data directories '{Path.Combine(Root, "replica-2")}', '{Path.Combine(Root, "replica-3")}'";
         Assert.Contains(unused, await log.FirstAsync("belong to replicas that are not running"), StringComparison.Ordinal);

@@ -7,7 +7,7 @@ using Xunit;
 namespace Gossip.Tests.Node.Registers;
 
 /// <summary>
-/// Faults of a table's directory or disk, and calls at the wrong time. Each gets a typed error, and no data is lost. Covers <c>AgreementHost</c>.
+/// Faults of a table's directory or disk, and calls at the wrong time. Each gets a typed error, and no data is lost. Covers <c>RegisterHost</c>.
 /// </summary>
 [Real]
 public sealed class TableBadInputTests : IDisposable

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
-/// <summary>Real nodes shut down in order, down to the last one, and start again. Covers how <c>AgreementHost</c> leaves the register.</summary>
+/// <summary>Real nodes shut down in order, down to the last one, and start again. Covers how <c>RegisterHost</c> leaves the register.</summary>
 [Virtual]
 public sealed class TableScalingTests : IAsyncDisposable
 {

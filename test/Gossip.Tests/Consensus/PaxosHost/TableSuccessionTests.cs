@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Gossip.Tests.Node.Registers;
 
-/// <summary>Bootstrap by a number of nodes, and succession of the table after losses, with the <c>AgreementHost</c> of real nodes.</summary>
+/// <summary>Bootstrap by a number of nodes, and succession of the table after losses, with the <c>RegisterHost</c> of real nodes.</summary>
 [Virtual]
 public sealed class TableSuccessionTests : IAsyncDisposable
 {

@@ -18,7 +18,7 @@ public sealed class SiloNoticesTests
         member.Client = client;
         member.ClientDirectory.OnSeen(client, default, polls: isContact);
         List<NodeInstance> told = [];
-        var notices = new SiloNotices(member, new SiloRoster(member), member.Topics.Exchange, (to, _, _) =>
+        var notices = new SiloNotices(member, new SiloDirectory(member), member.Topics.Exchange, (to, _, _) =>
         {
             told.Add(to);
             return Task.CompletedTask;

@@ -125,12 +125,12 @@ public sealed class KeyTextTests
         foreach (var key in new[] { SealBench.Key, chacha })
         {
             var packet = bench.Seal(plain, key);
-            Assert.Equal(SealVerdict.Opened, bench.Open(packet, out var opened, ring));
+            Assert.Equal(DecryptResult.Opened, bench.Open(packet, out var opened, ring));
             Assert.Equal(plain, opened);
         }
 
         // And a ring that has the bytes for the other cipher only does not guess.
-        Assert.Equal(SealVerdict.UnknownKey, bench.Open(bench.Seal(plain, chacha), SealBench.Ring(SealBench.Key)));
+        Assert.Equal(DecryptResult.UnknownKey, bench.Open(bench.Seal(plain, chacha), SealBench.Ring(SealBench.Key)));
     }
 
     [Fact]

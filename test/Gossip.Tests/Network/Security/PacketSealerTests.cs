@@ -20,7 +20,7 @@ public class PacketSealerTests
         using var bench = new SealBench((SealPath)path);
         var plain = SealBench.Packet(A, size);
 
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(plain), out var opened));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(plain), out var opened));
         Assert.Equal(plain, opened);
     }
 
@@ -33,13 +33,13 @@ public class PacketSealerTests
         for (var visit = 0; visit < 3; visit++)
         {
             recorded.Add(bench.Seal(SealBench.Packet(A)));
-            Assert.Equal(SealVerdict.Opened, bench.Open(recorded[^1]));
-            Assert.All(recorded, packet => Assert.Equal(SealVerdict.Replay, bench.Open(packet)));
+            Assert.Equal(DecryptResult.Opened, bench.Open(recorded[^1]));
+            Assert.All(recorded, packet => Assert.Equal(DecryptResult.Replay, bench.Open(packet)));
 
             bench.Opener.Shrink(new HashSet<NodeInstance> { A });
 
             Assert.Equal(1, bench.Opener.CipherCount);
-            Assert.All(recorded, packet => Assert.Equal(SealVerdict.Replay, bench.Open(packet)));
+            Assert.All(recorded, packet => Assert.Equal(DecryptResult.Replay, bench.Open(packet)));
             Assert.Equal(1, bench.Opener.WindowCount);
         }
     }
@@ -53,27 +53,27 @@ public class PacketSealerTests
         {
             var changed = (byte[])packet.Clone();
             changed[bit / 8] ^= (byte)(1 << (bit % 8));
-            Assert.NotEqual(SealVerdict.Opened, bench.Open(changed));
+            Assert.NotEqual(DecryptResult.Opened, bench.Open(changed));
         }
 
         Assert.Equal(0, bench.Opener.SessionCount);
-        Assert.Equal(SealVerdict.Opened, bench.Open(packet));
+        Assert.Equal(DecryptResult.Opened, bench.Open(packet));
     }
 
     [Fact]
     public void Packet_with_a_changed_bit_from_a_known_sender_does_not_open()
     {
         using var bench = new SealBench(SealPath.Datagram);
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
         var packet = bench.Seal(SealBench.Packet(A, 20));
         for (var bit = 0; bit < packet.Length * 8; bit++)
         {
             var changed = (byte[])packet.Clone();
             changed[bit / 8] ^= (byte)(1 << (bit % 8));
-            Assert.NotEqual(SealVerdict.Opened, bench.Open(changed));
+            Assert.NotEqual(DecryptResult.Opened, bench.Open(changed));
         }
 
-        Assert.Equal(SealVerdict.Opened, bench.Open(packet));
+        Assert.Equal(DecryptResult.Opened, bench.Open(packet));
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public class PacketSealerTests
         var packet = bench.Seal(SealBench.Packet(A, 20));
         for (var size = 0; size < packet.Length; size++)
         {
-            Assert.NotEqual(SealVerdict.Opened, bench.Open(packet[..size]));
+            Assert.NotEqual(DecryptResult.Opened, bench.Open(packet[..size]));
         }
     }
 
@@ -91,13 +91,13 @@ public class PacketSealerTests
     public void Refused_packet_gets_the_verdict_of_its_cause()
     {
         using var bench = new SealBench(SealPath.Datagram);
-        Assert.Equal(SealVerdict.Unsealed, bench.Open(SealBench.Packet(A)));
-        Assert.Equal(SealVerdict.UnknownKey, bench.Open(bench.Seal(SealBench.Packet(A), SealBench.OtherKey)));
+        Assert.Equal(DecryptResult.Unsealed, bench.Open(SealBench.Packet(A)));
+        Assert.Equal(DecryptResult.UnknownKey, bench.Open(bench.Seal(SealBench.Packet(A), SealBench.OtherKey)));
 
         // Another key that pretends to be the known one.
         var packet = bench.Seal(SealBench.Packet(A), SealBench.OtherKey);
         PacketHeader.WriteKeyId(packet, RingKey.Parse(SealBench.Key).Id);
-        Assert.Equal(SealVerdict.BadTag, bench.Open(packet));
+        Assert.Equal(DecryptResult.BadTag, bench.Open(packet));
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public class PacketSealerTests
         // The bench writes the same hash into every header, so the two clusters differ only in their names.
         using var stranger = new SealBench(SealPath.Datagram, cluster: "others");
         using var bench = new SealBench(SealPath.Datagram);
-        Assert.Equal(SealVerdict.BadTag, bench.Open(stranger.Seal(SealBench.Packet(A))));
+        Assert.Equal(DecryptResult.BadTag, bench.Open(stranger.Seal(SealBench.Packet(A))));
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public class PacketSealerTests
     {
         using var datagrams = new SealBench(SealPath.Datagram);
         using var streams = new SealBench(SealPath.Stream);
-        Assert.Equal(SealVerdict.BadTag, streams.Open(datagrams.Seal(SealBench.Packet(A))));
+        Assert.Equal(DecryptResult.BadTag, streams.Open(datagrams.Seal(SealBench.Packet(A))));
     }
 
     [Theory]
@@ -142,8 +142,8 @@ public class PacketSealerTests
         byte[][] packets = [.. Enumerable.Range(0, 1000).Select(_ => bench.Seal(SealBench.Packet(A)))];
         new Random(1).Shuffle(packets);
 
-        Assert.All(packets, packet => Assert.Equal(SealVerdict.Opened, bench.Open(packet)));
-        Assert.All(packets, packet => Assert.Equal(SealVerdict.Replay, bench.Open(packet)));
+        Assert.All(packets, packet => Assert.Equal(DecryptResult.Opened, bench.Open(packet)));
+        Assert.All(packets, packet => Assert.Equal(DecryptResult.Replay, bench.Open(packet)));
     }
 
     [Fact]
@@ -156,21 +156,21 @@ public class PacketSealerTests
             bench.Seal(SealBench.Packet(A)); // to others
         }
 
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
-        Assert.Equal(SealVerdict.Replay, bench.Open(old));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
+        Assert.Equal(DecryptResult.Replay, bench.Open(old));
     }
 
     [Fact]
     public void Forged_packet_does_not_move_the_replay_window()
     {
         using var bench = new SealBench(SealPath.Datagram);
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
         var next = bench.Seal(SealBench.Packet(A));
         var forged = (byte[])next.Clone();
         forged.AsSpan(PacketHeader.Size + SealFormat.BootNumberSize, sizeof(ulong)).Fill(0xFF);
 
-        Assert.Equal(SealVerdict.BadTag, bench.Open(forged));
-        Assert.Equal(SealVerdict.Opened, bench.Open(next));
+        Assert.Equal(DecryptResult.BadTag, bench.Open(forged));
+        Assert.Equal(DecryptResult.Opened, bench.Open(next));
     }
 
     [Fact]
@@ -178,9 +178,9 @@ public class PacketSealerTests
     {
         using var bench = new SealBench(SealPath.Stream);
         var packet = bench.Seal(SealBench.Packet(A));
-        Assert.Equal(SealVerdict.Opened, bench.Open(packet));
-        Assert.Equal(SealVerdict.UnknownKey, bench.Open(packet, SealBench.Ring(SealBench.OtherKey)));
-        Assert.Equal(SealVerdict.Replay, bench.Open(packet, SealBench.Ring(SealBench.OtherKey, SealBench.Key)));
+        Assert.Equal(DecryptResult.Opened, bench.Open(packet));
+        Assert.Equal(DecryptResult.UnknownKey, bench.Open(packet, SealBench.Ring(SealBench.OtherKey)));
+        Assert.Equal(DecryptResult.Replay, bench.Open(packet, SealBench.Ring(SealBench.OtherKey, SealBench.Key)));
     }
 
     [Fact]
@@ -188,17 +188,17 @@ public class PacketSealerTests
     {
         using var bench = new SealBench(SealPath.Datagram);
         var both = SealBench.Ring(SealBench.Key, SealBench.OtherKey);
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(A)), both));
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(B)), both));
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(A), SealBench.OtherKey), both));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(A)), both));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(B)), both));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(A), SealBench.OtherKey), both));
         Assert.Equal(3, bench.Opener.CipherCount);
 
         var one = SealBench.Ring(SealBench.OtherKey);
-        Assert.Equal(SealVerdict.UnknownKey, bench.Open(bench.Seal(SealBench.Packet(B)), one));
+        Assert.Equal(DecryptResult.UnknownKey, bench.Open(bench.Seal(SealBench.Packet(B)), one));
         Assert.Equal(1, bench.Opener.CipherCount);
         Assert.Equal(3, bench.Opener.SessionCount);
 
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(B)), both));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(B)), both));
         Assert.Equal(2, bench.Opener.CipherCount);
     }
 
@@ -217,7 +217,7 @@ public class PacketSealerTests
 
         Assert.Equal([1UL, 2UL, 3UL, 4UL], packets.Select(packet => SealFormat.Counter(packet)));
         var ring = SealBench.Ring(SealBench.Key, SealBench.OtherKey);
-        Assert.All(packets, packet => Assert.Equal(SealVerdict.Opened, bench.Open(packet, ring)));
+        Assert.All(packets, packet => Assert.Equal(DecryptResult.Opened, bench.Open(packet, ring)));
     }
 
     [Fact]
@@ -225,10 +225,10 @@ public class PacketSealerTests
     public void Forged_packets_create_and_evict_no_sessions()
     {
         using var bench = new SealBench(SealPath.Datagram, capacity: 2);
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
-        Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(B))));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(A))));
+        Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(B))));
         var seen = bench.Seal(SealBench.Packet(A));
-        Assert.Equal(SealVerdict.Opened, bench.Open(seen));
+        Assert.Equal(DecryptResult.Opened, bench.Open(seen));
 
         var random = new Random(2);
         var ring = SealBench.Ring(SealBench.Key);
@@ -240,11 +240,11 @@ public class PacketSealerTests
             random.NextBytes(packet.AsSpan(i % 2 == 0 ? 12 : PacketHeader.Size)); // as strangers, and in the name of a member
             PacketHeader.WriteKeyId(packet, keyId);
             Assert.True(PacketHeader.TryRead(packet, out var header));
-            Assert.Equal(SealVerdict.BadTag, bench.Opener.Open(ring, header, packet, buffer));
+            Assert.Equal(DecryptResult.BadTag, bench.Opener.Open(ring, header, packet, buffer));
         }
 
         Assert.Equal(2, bench.Opener.SessionCount);
-        Assert.Equal(SealVerdict.Replay, bench.Open(seen));
+        Assert.Equal(DecryptResult.Replay, bench.Open(seen));
     }
 
     [Fact]
@@ -253,11 +253,11 @@ public class PacketSealerTests
         using var bench = new SealBench(SealPath.Datagram, capacity: 3);
         NodeInstance Life(int number) => A with { Generation = (ulong)number };
         var first = bench.Seal(SealBench.Packet(Life(1)));
-        Assert.Equal(SealVerdict.Opened, bench.Open(first));
+        Assert.Equal(DecryptResult.Opened, bench.Open(first));
         for (var number = 2; number <= 20; number++)
         {
-            Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(Life(number)))));
-            Assert.Equal(SealVerdict.Replay, bench.Open(first)); // which counts as use
+            Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(Life(number)))));
+            Assert.Equal(DecryptResult.Replay, bench.Open(first)); // which counts as use
             Assert.InRange(bench.Opener.SessionCount, 1, 3);
         }
     }
@@ -268,13 +268,13 @@ public class PacketSealerTests
         const int Restarts = 200;
         using var bench = new SealBench(SealPath.Datagram, capacity: SealCapacity.For(maxMembers: 2).Datagram);
         var seen = bench.Seal(SealBench.Packet(A));
-        Assert.Equal(SealVerdict.Opened, bench.Open(seen));
+        Assert.Equal(DecryptResult.Opened, bench.Open(seen));
         for (var life = 1; life <= Restarts; life++)
         {
-            Assert.Equal(SealVerdict.Opened, bench.Open(bench.Seal(SealBench.Packet(B with { Generation = (ulong)life }))));
+            Assert.Equal(DecryptResult.Opened, bench.Open(bench.Seal(SealBench.Packet(B with { Generation = (ulong)life }))));
         }
 
-        Assert.Equal(SealVerdict.Replay, bench.Open(seen));
+        Assert.Equal(DecryptResult.Replay, bench.Open(seen));
     }
 
     [Fact]
@@ -285,7 +285,7 @@ public class PacketSealerTests
         var opened = 0;
         await Parallel.ForEachAsync(packets.Concat(packets), TestContext.Current.CancellationToken, (packet, _) =>
         {
-            if (bench.Open(packet) == SealVerdict.Opened)
+            if (bench.Open(packet) == DecryptResult.Opened)
             {
                 Interlocked.Increment(ref opened);
             }

@@ -88,7 +88,7 @@ public sealed class SealAllocationTests
         {
         }
 
-        public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId)
+        public void OnRefused(in NodeEndpoint from, DecryptResult verdict, byte keyId)
         {
         }
 

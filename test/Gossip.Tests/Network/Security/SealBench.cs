@@ -35,15 +35,15 @@ internal sealed class SealBench(SealPath path, string cluster = "orders", int ca
         return packet;
     }
 
-    public SealVerdict Open(byte[] packet, KeyRing? ring = null) => Open(packet, out _, ring);
+    public DecryptResult Open(byte[] packet, KeyRing? ring = null) => Open(packet, out _, ring);
 
-    public SealVerdict Open(byte[] packet, out byte[] plain, KeyRing? ring = null)
+    public DecryptResult Open(byte[] packet, out byte[] plain, KeyRing? ring = null)
     {
         var buffer = new byte[packet.Length];
         var verdict = PacketHeader.TryRead(packet, out var header)
             ? Opener.Open(ring ?? Ring(Key), header, packet, buffer)
-            : SealVerdict.BadTag;
-        plain = verdict == SealVerdict.Opened ? buffer[..^SealFormat.Overhead] : [];
+            : DecryptResult.BadTag;
+        plain = verdict == DecryptResult.Opened ? buffer[..^SealFormat.Overhead] : [];
         return verdict;
     }
 

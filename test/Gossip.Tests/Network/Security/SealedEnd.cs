@@ -28,7 +28,7 @@ internal sealed class SealedEnd : ISealedTransportOwner, IAsyncDisposable
 
     public RecordingSink Sink { get; } = new();
 
-    public Channel<(NodeEndpoint From, SealVerdict Verdict, byte KeyId)> Refused { get; } = Channel.CreateUnbounded<(NodeEndpoint, SealVerdict, byte)>();
+    public Channel<(NodeEndpoint From, DecryptResult Verdict, byte KeyId)> Refused { get; } = Channel.CreateUnbounded<(NodeEndpoint, DecryptResult, byte)>();
 
     public Channel<NodeEndpoint> Mismatches { get; } = Channel.CreateUnbounded<NodeEndpoint>();
 
@@ -38,7 +38,7 @@ internal sealed class SealedEnd : ISealedTransportOwner, IAsyncDisposable
 
     public byte[] Packet(int size = 100) => SealBench.Packet(_self, size);
 
-    public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId) => Refused.Writer.TryWrite((from, verdict, keyId));
+    public void OnRefused(in NodeEndpoint from, DecryptResult verdict, byte keyId) => Refused.Writer.TryWrite((from, verdict, keyId));
 
     public void OnKeyMismatch(in NodeEndpoint dialled) => Mismatches.Writer.TryWrite(dialled);
 

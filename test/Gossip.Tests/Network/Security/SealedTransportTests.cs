@@ -65,9 +65,9 @@ public sealed class SealedTransportTests
     }
 
     [Theory]
-    [InlineData(SealBench.OtherKey, SealBench.Key, (int)SealVerdict.UnknownKey)]
-    [InlineData(SealBench.OtherKey, null, (int)SealVerdict.Unsealed)]
-    [InlineData(null, SealBench.Key, (int)SealVerdict.UnknownKey)]
+    [InlineData(SealBench.OtherKey, SealBench.Key, (int)DecryptResult.UnknownKey)]
+    [InlineData(SealBench.OtherKey, null, (int)DecryptResult.Unsealed)]
+    [InlineData(null, SealBench.Key, (int)DecryptResult.UnknownKey)]
     public async Task Sender_with_other_keys_gets_a_refusal_and_is_disconnected(string? here, string? there, int verdict)
     {
         await using var a = new SealedEnd(GoldenPackets.A, there is null ? [] : [there]);
@@ -75,7 +75,7 @@ public sealed class SealedTransportTests
 
         Assert.True(a.Transport.TrySendFrame(b.Endpoint, a.Packet()));
         var refused = await b.Refused.NextAsync();
-        Assert.Equal((SealVerdict)verdict, refused.Verdict);
+        Assert.Equal((DecryptResult)verdict, refused.Verdict);
         Assert.True(refused.From.IsLoopback);
         Assert.NotEqual(a.Endpoint, refused.From); // where its socket is, not where it listens
         Assert.Equal(b.Endpoint, await a.Mismatches.NextAsync());
@@ -100,7 +100,7 @@ public sealed class SealedTransportTests
         a.Keys.Add(SealBench.OtherKey);
         a.Keys.Use(SealBench.OtherKey);
         a.Transport.TrySendFrame(b.Endpoint, a.Packet());
-        Assert.Equal(SealVerdict.UnknownKey, (await b.Refused.NextAsync()).Verdict);
+        Assert.Equal(DecryptResult.UnknownKey, (await b.Refused.NextAsync()).Verdict);
 
         b.Keys.Add(SealBench.OtherKey);
         a.Transport.TrySendFrame(b.Endpoint, a.Packet(3));
@@ -198,9 +198,9 @@ public sealed class SealedTransportTests
 
         Assert.True(b.Keys.Remove(SealBench.Key));
         a.Transport.TrySendFrame(b.Endpoint, a.Packet());
-        Assert.Equal(SealVerdict.UnknownKey, (await b.Refused.NextAsync()).Verdict);
+        Assert.Equal(DecryptResult.UnknownKey, (await b.Refused.NextAsync()).Verdict);
         a.Transport.TrySendDatagram(b.Endpoint, a.Packet());
-        Assert.Equal(SealVerdict.UnknownKey, (await b.Refused.NextAsync()).Verdict);
+        Assert.Equal(DecryptResult.UnknownKey, (await b.Refused.NextAsync()).Verdict);
         Assert.False(b.Sink.Frames.Reader.TryRead(out _));
         Assert.False(b.Sink.Datagrams.Reader.TryRead(out _));
     }

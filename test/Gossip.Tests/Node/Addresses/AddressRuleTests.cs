@@ -41,7 +41,7 @@ public sealed class AddressRuleTests
     public void Founding_Never_keeps_the_address_of_the_directory(string last, string? expected)
     {
         var directory = Directory.CreateTempSubdirectory("gossip-address-");
-        (Gossip.Paxos.ReplicaNote.Assumed with { Advertised = $"{last}:11511" }).Save(directory.FullName);
+        (Gossip.Paxos.ReplicaMetadata.Assumed with { Advertised = $"{last}:11511" }).Save(directory.FullName);
         var options = Options("10.9.0.4", initialNodes: 0);
         options.Table = new TableOptions { Founding = TableFounding.Never, DataDirectory = directory.FullName };
 

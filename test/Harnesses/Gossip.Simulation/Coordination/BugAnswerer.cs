@@ -5,7 +5,7 @@ using Gossip.Primitives;
 namespace Gossip.Simulation.Coordination;
 
 /// <summary>Answers the reads of other nodes from the state that an injected bug chooses.</summary>
-internal sealed class BugAnswerer(CoordinationBug bug) : IAnswerer
+internal sealed class BugAnswerer(CoordinationBug bug) : IReadQueryHandler
 {
     private readonly ReadHandler _inner = new();
     private RegisterValue? _previous;

@@ -8,16 +8,16 @@ internal sealed class CoordinationGossip(CoordinationWorld world, CoordinationNo
     public static readonly TimeSpan Period = TimeSpan.FromMilliseconds(300);
     private static readonly long Patience = TimeSpan.FromSeconds(2).Ticks;
 
-    private readonly Dictionary<int, (AgreementPeer Peer, long At)> _heard = [];
+    private readonly Dictionary<int, (PaxosPeer Peer, long At)> _heard = [];
 
     /// <summary>Gets the present state of each other node that can be reached, and the last known state of the rest.</summary>
-    public IEnumerable<AgreementPeer> Peers()
+    public IEnumerable<PaxosPeer> Peers()
     {
         foreach (var other in world.Nodes.Where(other => other != node && other.Life > 0))
         {
             if (other is { IsUp: true, IsPaused: false } && !world.IsCut(other.Index, node.Index))
             {
-                _heard[other.Index] = (new AgreementPeer(other.Id, other.Address, PeerPresence.Present, other.Notice), world.Now);
+                _heard[other.Index] = (new PaxosPeer(other.Id, other.Address, PeerPresence.Present, other.Notice), world.Now);
             }
 
             if (_heard.TryGetValue(other.Index, out var heard))

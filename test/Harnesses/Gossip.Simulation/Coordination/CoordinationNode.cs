@@ -225,7 +225,7 @@ internal sealed class CoordinationNode : EngineHost
 
     private long GetFloor() => _world.Bug.Floor((long)Clock.Now.WallMicros);
 
-    private void Begin(Action<AgreementEngine, Instant, Ticket> call, Action<ClientResult> then)
+    private void Begin(Action<PaxosEngine, Instant, Ticket> call, Action<ClientResult> then)
     {
         var ticket = new Ticket(FirstCall + ++_lastCall);
         _calls.Add(ticket, then);
@@ -285,7 +285,7 @@ internal sealed class CoordinationNode : EngineHost
         Drain();
     }
 
-    private AgreementSetup CreateSetup() => new()
+    private PaxosSetup CreateSetup() => new()
     {
         Self = new NodeInstance(Id, (ulong)Life),
         Acceptor = new AcceptorId(Id, new Guid(Index + 1, _stores, 0, new byte[8])),

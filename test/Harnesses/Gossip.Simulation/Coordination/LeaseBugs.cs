@@ -17,8 +17,8 @@ internal sealed class CountFromAnswer : CoordinationBug
 {
     private static readonly FieldInfo Lease = typeof(LockAgent).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic)
         ?? throw new MissingFieldException(nameof(LockAgent), "_lease");
-    private static readonly FieldInfo Term = typeof(LeaseKeeper).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic)
-        ?? throw new MissingFieldException(nameof(LeaseKeeper), "_validity");
+    private static readonly FieldInfo Term = typeof(LeaseRenewer).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic)
+        ?? throw new MissingFieldException(nameof(LeaseRenewer), "_validity");
 
     public override void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result)
     {
@@ -45,7 +45,7 @@ internal sealed class OldCounts : CoordinationBug
     {
         private bool _hasBegun;
 
-        public override void OnBecameCoordinator(Instant now, RoundNote? note)
+        public override void OnBecameCoordinator(Instant now, RoundMetadata? note)
         {
             if (!_hasBegun)
             {
@@ -86,7 +86,7 @@ internal sealed class IgnoredNote : CoordinationBug
 
     private sealed class Forgetful(IRegisterMaintenance inner) : KeeperDecorator(inner)
     {
-        public override void OnBecameCoordinator(Instant now, RoundNote? note) => base.OnBecameCoordinator(now, note: null);
+        public override void OnBecameCoordinator(Instant now, RoundMetadata? note) => base.OnBecameCoordinator(now, note: null);
     }
 }
 
@@ -99,7 +99,7 @@ internal sealed class IgnoredGap : CoordinationBug
     {
         private Instant _last;
 
-        public override void OnBecameCoordinator(Instant now, RoundNote? note)
+        public override void OnBecameCoordinator(Instant now, RoundMetadata? note)
         {
             _last = now;
             base.OnBecameCoordinator(now, note);
@@ -143,7 +143,7 @@ internal abstract class KeeperDecorator(IRegisterMaintenance inner) : IRegisterM
 {
     public Instant NextDeadline => inner.NextDeadline;
 
-    public virtual void OnBecameCoordinator(Instant now, RoundNote? note) => inner.OnBecameCoordinator(now, note);
+    public virtual void OnBecameCoordinator(Instant now, RoundMetadata? note) => inner.OnBecameCoordinator(now, note);
 
     public virtual ReadOnlyMemory<byte> CreateNote(Instant now) => inner.CreateNote(now);
 

@@ -17,7 +17,7 @@ internal sealed class LockHistory
 
     public int Losses { get; set; }
 
-    public void Begin(CoordinationNode node, string name, LockTerms terms, long token)
+    public void Begin(CoordinationNode node, string name, LockSharing terms, long token)
     {
         Grants++;
         _held.RemoveAll(held => !held.Node.IsLeaseValid || held.Life != held.Node.Life);
@@ -30,7 +30,7 @@ internal sealed class LockHistory
                 + $"and {string.Join(", ", others.Select(held => $"node {held.Node.Index} holds it with {held.Token}"))}");
         }
 
-        if (terms == LockTerms.Exclusive && _tokens.TryGetValue(name, out var last) && token <= last)
+        if (terms == LockSharing.Exclusive && _tokens.TryGetValue(name, out var last) && token <= last)
         {
             throw new ViolationException(Tokens, $"node {node.Index} was granted {name} with token {token} after {last}");
         }
@@ -64,5 +64,5 @@ internal sealed class LockHistory
         }
     }
 
-    private sealed record LockInterval(CoordinationNode Node, int Life, string Name, LockTerms Terms, long Token);
+    private sealed record LockInterval(CoordinationNode Node, int Life, string Name, LockSharing Terms, long Token);
 }

@@ -10,17 +10,17 @@ internal sealed class LockUser(CoordinationWorld world, CoordinationNode node)
     private const double VeryLongWork = 30;
     private const double LongestPatience = 20;
 
-    private static readonly (string Name, LockTerms Terms)[] Locks =
+    private static readonly (string Name, LockSharing Terms)[] Locks =
     [
-        ("a", LockTerms.Exclusive),
-        ("b", LockTerms.Exclusive),
-        ("pool", new LockTerms(Permits: 2)),
-        ("data", new LockTerms(IsShared: true)),
-        ("data", LockTerms.Exclusive),
+        ("a", LockSharing.Exclusive),
+        ("b", LockSharing.Exclusive),
+        ("pool", new LockSharing(Permits: 2)),
+        ("data", new LockSharing(IsShared: true)),
+        ("data", LockSharing.Exclusive),
     ];
 
     private string _name = "";
-    private LockTerms _terms = LockTerms.Exclusive;
+    private LockSharing _terms = LockSharing.Exclusive;
     private long _token;
 
     /// <summary>The number of the current request; 0 for none.</summary>
@@ -61,7 +61,7 @@ internal sealed class LockUser(CoordinationWorld world, CoordinationNode node)
     private void Work(TimeSpan time)
     {
         var (request, name, token) = (Request, _name, _token);
-        if (_terms == LockTerms.Exclusive)
+        if (_terms == LockSharing.Exclusive)
         {
             node.Timers.After(time * world.Random.NextDouble(), () => node.Write(
                 new WriteStore(

@@ -8,8 +8,8 @@ using Xunit;
 namespace Gossip.Tests.Compatibility;
 
 /// <summary>
-/// Builds a program of the folder test/Programs in the source of a released commit, which comes out of this repository's own history. A commit never changes, so
-/// its build stays on the machine for later runs.
+/// Builds a program of the folder test/Programs in the source of a released commit, which comes out of this repository's own history. A commit never changes,
+/// so its build stays on the machine for later runs.
 /// </summary>
 internal static class ReleasedSource
 {

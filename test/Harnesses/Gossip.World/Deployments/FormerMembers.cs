@@ -31,7 +31,7 @@ internal static class FormerMembers
         processes[2].Crash();
         processes[3].Time.Pause();
         world.Network.Cut(1, 4);
-        await world.PassAsync((ProtocolTiming.Lan.TombstoneRetention + PastClients.Absence).TotalSeconds + 1200);
+        await world.PassAsync((ProtocolTiming.Lan.TombstoneRetention + ClientExpiry.Absence).TotalSeconds + 1200);
         Demand(kept: 0, messages: 6);
 
         world.Network.Heal();

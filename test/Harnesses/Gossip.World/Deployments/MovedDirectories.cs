@@ -114,7 +114,7 @@ internal static class MovedDirectories
         }
 
         // After a rollback, 0.9 would let this count beat a copy with data.
-        if (ReplicaNote.Load(cluster[0].Disk!.Folder) is not { ActiveOpening: 1 })
+        if (ReplicaMetadata.Load(cluster[0].Disk!.Folder) is not { ActiveOpening: 1 })
         {
             throw new ViolationException("one-identity", "the starts of an empty directory count as those of a voter");
         }

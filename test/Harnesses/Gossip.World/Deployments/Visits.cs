@@ -24,7 +24,7 @@ internal static class Visits
         Demand(kept: 3, messages: 6);
 
         clients[2].Time.Pause();
-        await cluster.World.PassAsync(PastClients.Absence.TotalSeconds + 600);
+        await cluster.World.PassAsync(ClientExpiry.Absence.TotalSeconds + 600);
         Demand(kept: 0, messages: 6);
 
         clients[2].Time.Resume();

@@ -124,7 +124,8 @@ internal sealed class NetworkCluster(NodeWorld world)
         world.Note($"{member} takes over");
         var client = new NodeInstance(new NodeId(world.Random.NextUInt64()), 1);
         var proposal =
-            new Proposal(new Change(new ChangeId(client, 1), 1, default), TimeSpan.FromSeconds(5), TakeOver: true, Position.None, Questions: Questions.None);
+            new Proposal(
+                new Change(new ChangeId(client, 1), 1, default), TimeSpan.FromSeconds(5), TakeOver: true, Position.None, ReadQueries: ReadQueries.None);
         StoreOf(member).Pump.Post((engine, now) => engine.OnProposal(now, proposal));
     }
 
@@ -144,7 +145,7 @@ internal sealed class NetworkCluster(NodeWorld world)
         return count;
     }
 
-    private static AgreementHost StoreOf(NodeProcess member) => member.Node.CoordinationOrNull!.Host!.Agreement;
+    private static RegisterHost StoreOf(NodeProcess member) => member.Node.CoordinationOrNull!.Host!.Agreement;
 
     private void AddKeyAndSeeds(GossipOptions options)
     {

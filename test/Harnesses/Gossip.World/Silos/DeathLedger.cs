@@ -3,7 +3,7 @@ using Orleans.Clustering.Gossip;
 namespace Gossip.World;
 
 /// <summary>
-/// Plays Orleans' table and the silo ports for the provider's <see cref="SuspectWatch"/>. It knows which processes really live and whom they reach, and holds
+/// Plays Orleans' table and the silo ports for the provider's <see cref="SuspectMonitor"/>. It knows which processes really live and whom they reach, and holds
 /// each report against that.
 /// </summary>
 internal sealed class DeathLedger(Deployment cluster, DeathTimeouts timeouts, bool votesOnSilence)
@@ -27,7 +27,7 @@ internal sealed class DeathLedger(Deployment cluster, DeathTimeouts timeouts, bo
     {
         _votes.Keys.Where(earlier => earlier.Machine == silo.Machine).ToList().ForEach(earlier => _votes.Remove(earlier));
         _votes[silo] = [];
-        cluster.World.Watch(SuspectWatch.WatchAllAsync(silo.Node, suspect => WatchAsync(silo, suspect), CancellationToken.None));
+        cluster.World.Watch(SuspectMonitor.WatchAllAsync(silo.Node, suspect => WatchAsync(silo, suspect), CancellationToken.None));
     }
 
     /// <summary>Records that no connection between two machines comes about, also at their silo ports.</summary>
@@ -49,18 +49,18 @@ internal sealed class DeathLedger(Deployment cluster, DeathTimeouts timeouts, bo
         return watching;
     }
 
-    private async Task<PortAnswer> CheckPortsAsync(NodeProcess reporter, NodeProcess silo, TimeSpan timeout)
+    private async Task<PortProbeResult> CheckPortsAsync(NodeProcess reporter, NodeProcess silo, TimeSpan timeout)
     {
         var isCut = _cutSince.ContainsKey((reporter.Machine, silo.Machine));
         if (isCut && cluster.World.Network.Rejects)
         {
             await reporter.PassAsync(0.002);
-            return PortAnswer.Refusing;
+            return PortProbeResult.Refusing;
         }
 
         var listens = cluster.World.Processes.Exists(other => other.Machine == silo.Machine && !other.HasCrashed);
         await reporter.PassAsync(isCut ? timeout.TotalSeconds : 0.002);
-        return isCut ? PortAnswer.Silent : listens ? PortAnswer.Accepting : PortAnswer.Refusing;
+        return isCut ? PortProbeResult.Silent : listens ? PortProbeResult.Accepting : PortProbeResult.Refusing;
     }
 
     private async Task ReportAsync(NodeProcess reporter, NodeProcess silo, Func<DeathReport> decide)
@@ -95,7 +95,7 @@ internal sealed class DeathLedger(Deployment cluster, DeathTimeouts timeouts, bo
     }
 
     private sealed class Watch(DeathLedger ledger, NodeProcess reporter, NodeProcess silo, ClusterMember suspect, DeathTimeouts timeouts)
-        : SuspectWatch(reporter.Node, suspect, timeouts, reporter.Time)
+        : SuspectMonitor(reporter.Node, suspect, timeouts, reporter.Time)
     {
         protected override bool IsPending => ledger.IsActive(silo) && !reporter.HasCrashed;
 
@@ -105,7 +105,7 @@ internal sealed class DeathLedger(Deployment cluster, DeathTimeouts timeouts, bo
 
         protected override bool IsSameSilo(ClusterMember successor) => false;
 
-        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        protected override Task<PortProbeResult> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
             ledger.CheckPortsAsync(reporter, silo, timeout);
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => DeathLedger.HasMajorityAsync(reporter);

@@ -18,7 +18,7 @@ public sealed class SiloAddressRuleTests
 
     private static readonly TableMode Ours = new(IsOurs: true, IsBeside: false, ReplacesAnother: false);
     private static readonly PlayedMachine Machine = new((Public, "eth0"), (Ipv6, "eth0"), (Bridge, "docker0"));
-    private static readonly GivenEndpoints Nothing = new(null, [], IsAnySet: false);
+    private static readonly ConfiguredEndpoints Nothing = new(null, [], IsAnySet: false);
 
     [Theory]
     [InlineData("0.0.0.0", null)]
@@ -69,7 +69,7 @@ public sealed class SiloAddressRuleTests
         silo.Configure<EndpointOptions>(options => options.AdvertisedIPAddress = isNamedLater ? IPAddress.Parse(Bridge) : options.AdvertisedIPAddress);
         using var services = silo.Services.BuildServiceProvider();
 
-        var given = GivenEndpoints.Read(new EndpointOptions(), services.GetServices<IConfigureOptions<EndpointOptions>>());
+        var given = ConfiguredEndpoints.Read(new EndpointOptions(), services.GetServices<IConfigureOptions<EndpointOptions>>());
 
         Assert.Equal(expected, given.IsFromConfigureEndpoints);
     }

@@ -26,14 +26,14 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     {
         await AddSiloAsync(static silo => silo.AddGossip());
         var lost = await AddSiloAsync(static silo => silo.AddGossip());
-        var questions = new Questions();
+        var questions = new ReadQueries();
         await AddClientAsync(questions);
         await lost.Get<GossipNode>().LeaveAsync(TestContext.Current.CancellationToken);
         await questions.AwaitMoreAsync(1);
 
         Assert.Equal(0, await CountReadsDuringAsync(questions));
 
-        var control = new Questions { AllowsOnlyManagement = true };
+        var control = new ReadQueries { AllowsOnlyManagement = true };
         await AddClientAsync(control);
         Assert.NotEqual(0, await CountReadsDuringAsync(control));
         Assert.Equal(1, control.Refused);
@@ -43,7 +43,7 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     public async Task Client_that_reaches_no_node_follows_the_silos_without_reads()
     {
         await AddSiloAsync(static _ => { });
-        var questions = new Questions();
+        var questions = new ReadQueries();
         var client = await AddClientAsync(questions);
 
         Assert.Equal(0, await CountReadsDuringAsync(questions));
@@ -58,12 +58,12 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     public async Task Silos_without_the_package_are_asked_ever_more_rarely()
     {
         await AddSiloAsync(RemoveGrain);
-        var questions = new Questions();
+        var questions = new ReadQueries();
         var client = await AddClientAsync(questions);
         Assert.Equal(1, CountUnreached(client));
 
         // A client whose questions fail repeats them in each period.
-        var control = new Questions { AllowsNothing = true };
+        var control = new ReadQueries { AllowsNothing = true };
         await AddClientAsync(control);
         var before = questions.Answered;
         await Awaiting.UntilAsync(() => control.Refused > 7);
@@ -76,7 +76,7 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     public async Task Client_follows_silos_that_have_gossip_but_not_the_grain()
     {
         await AddSiloAsync(static silo => RemoveGrain(silo.AddGossip()));
-        var questions = new Questions();
+        var questions = new ReadQueries();
         var client = await AddClientAsync(questions);
 
         await AddSiloAsync(static silo => RemoveGrain(silo.AddGossip()));
@@ -100,7 +100,7 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     public async Task Passing_rejection_causes_no_reads_and_lasting_ones_do()
     {
         await AddSiloAsync(static _ => { });
-        var questions = new Questions();
+        var questions = new ReadQueries();
         await AddClientAsync(questions);
 
         questions.Rejections = 2;
@@ -116,7 +116,7 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     public void Reads_begin_at_the_third_failure_and_their_pause_doubles_up_to_a_minute()
     {
         var clock = new TestClock();
-        var failures = new CopyFailures(clock);
+        var failures = new DatabaseFallbackRule(clock);
 
         Assert.Equal([4, 8, 16, 32, 64, 124, 184], SecondsOfReads(200));
         failures.OnSettled();
@@ -150,12 +150,12 @@ public sealed class ClientMembershipTests : IAsyncDisposable
             options.DefunctSiloCleanupPeriod = null;
         })));
 
-    private Task<IHost> AddClientAsync(Questions questions) => _cluster.AddClientAsync(client => client
+    private Task<IHost> AddClientAsync(ReadQueries questions) => _cluster.AddClientAsync(client => client
         .AddGossip()
         .AddOutgoingGrainCallFilter(questions)
         .Configure<GatewayOptions>(static options => options.GatewayListRefreshPeriod = Never));
 
-    private async Task<int> CountReadsDuringAsync(Questions questions)
+    private async Task<int> CountReadsDuringAsync(ReadQueries questions)
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"{_cluster.Database.Connection},allowAdmin=true");
         var server = redis.GetServers()[0];
@@ -168,7 +168,7 @@ public sealed class ClientMembershipTests : IAsyncDisposable
     }
 
     /// <summary>Counts a client's questions about the membership, and refuses them as an application's filter can.</summary>
-    private sealed class Questions : IOutgoingGrainCallFilter
+    private sealed class ReadQueries : IOutgoingGrainCallFilter
     {
         public bool AllowsOnlyManagement { get; init; }
 

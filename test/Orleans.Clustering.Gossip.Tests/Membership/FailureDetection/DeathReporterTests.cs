@@ -291,7 +291,7 @@ public sealed class DeathReporterTests
 
     /// <summary>Finds all ports refusing, and ends with its second check.</summary>
     private sealed class RefusedWatch(GossipNode node, global::Gossip.ClusterMember suspect)
-        : SuspectWatch(node, suspect, new(TimeSpan.MaxValue, TimeSpan.MaxValue), TimeProvider.System)
+        : SuspectMonitor(node, suspect, new(TimeSpan.MaxValue, TimeSpan.MaxValue), TimeProvider.System)
     {
         public int Checks { get; private set; }
 
@@ -305,10 +305,10 @@ public sealed class DeathReporterTests
 
         protected override bool IsSameSilo(global::Gossip.ClusterMember successor) => false;
 
-        protected override Task<PortAnswer> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken)
+        protected override Task<PortProbeResult> CheckPortsAsync(TimeSpan timeout, CancellationToken cancellationToken)
         {
             Checks++;
-            return Task.FromResult(PortAnswer.Refusing);
+            return Task.FromResult(PortProbeResult.Refusing);
         }
 
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => Task.FromResult(true);

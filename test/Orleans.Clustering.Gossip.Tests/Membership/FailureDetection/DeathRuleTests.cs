@@ -14,7 +14,7 @@ public sealed class DeathRuleTests
     private static readonly DeathTimeouts OnProof = new(OfSilence: null, TimeSpan.FromSeconds(6));
     private static readonly DeathTimeouts AfterSilence = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(6));
     private static readonly DeathTimeouts Earlier = new(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(6)) { IgnoresPorts = true };
-    private static readonly Sighting Silent = new(MemberVerdict.Silent, IsDead: true, MayReportSilence: true, HearsOthers: true);
+    private static readonly SuspectSnapshot Silent = new(MemberVerdict.Silent, IsDead: true, MayReportSilence: true, HearsOthers: true);
 
     /// <summary>Each case also meets the conditions of later rows where it can, so that the order counts.</summary>
     [Fact]
@@ -24,20 +24,20 @@ public sealed class DeathRuleTests
         var unlisted = Silent with { Verdict = MemberVerdict.Unlisted };
         string[] found =
         [
-            Judge(OnProof, unlisted with { IsEndProven = true }, PortAnswer.Refusing, seconds: 1),
-            Judge(OnProof, alone with { IsEndProven = true }, PortAnswer.Refusing, seconds: 1),
-            Judge(OnProof, alone, PortAnswer.Accepting, seconds: 1),
-            Judge(AfterSilence, alone, PortAnswer.Mixed, seconds: 1),
-            Judge(AfterSilence, alone, PortAnswer.None, seconds: 1),
-            Judge(AfterSilence, Silent with { IsDead = false }, PortAnswer.None, seconds: 1),
-            Judge(AfterSilence, Silent, PortAnswer.None, seconds: 14),
-            Judge(AfterSilence, unlisted, PortAnswer.None, seconds: 15),
-            Judge(AfterSilence, Silent, PortAnswer.None, seconds: 15),
+            Judge(OnProof, unlisted with { IsEndProven = true }, PortProbeResult.Refusing, seconds: 1),
+            Judge(OnProof, alone with { IsEndProven = true }, PortProbeResult.Refusing, seconds: 1),
+            Judge(OnProof, alone, PortProbeResult.Accepting, seconds: 1),
+            Judge(AfterSilence, alone, PortProbeResult.Mixed, seconds: 1),
+            Judge(AfterSilence, alone, PortProbeResult.None, seconds: 1),
+            Judge(AfterSilence, Silent with { IsDead = false }, PortProbeResult.None, seconds: 1),
+            Judge(AfterSilence, Silent, PortProbeResult.None, seconds: 14),
+            Judge(AfterSilence, unlisted, PortProbeResult.None, seconds: 15),
+            Judge(AfterSilence, Silent, PortProbeResult.None, seconds: 15),
         ];
 
         var rows = RepositoryFile.ReadTable("docs/internals/silos.md", "| Finding | Applies if | Report |").ToList();
         Assert.Equal(rows.Select(static row => $"{row[0]} {row[2]}"), found, StringComparer.OrdinalIgnoreCase);
-        Assert.Equal(rows.Select(static row => row[0].Trim('`')), Enum.GetNames<DeathFinding>());
+        Assert.Equal(rows.Select(static row => row[0].Trim('`')), Enum.GetNames<DeathReason>());
     }
 
     [Theory]
@@ -85,7 +85,7 @@ public sealed class DeathRuleTests
     public void Wait_for_the_table_outdates_a_silence_but_not_an_end()
     {
         var rule = new DeathRule(new(DeathRule.Step, DeathRule.Step), turn: 0);
-        rule.OnPorts(PortAnswer.Refusing);
+        rule.OnPorts(PortProbeResult.Refusing);
         rule.OnStep(TimeSpan.FromSeconds(1), Silent, hasMajority: true);
 
         Assert.Equal(DeathReport.Vote, rule.Decide(TimeSpan.FromSeconds(2), Silent));
@@ -187,7 +187,7 @@ public sealed class DeathRuleTests
     [Fact]
     public void Silo_on_web_links_reports_no_silence() => Assert.False(new GossipClusteringOptions { WebOnly = true }.MayReportSilence);
 
-    private static string Judge(DeathTimeouts timeouts, Sighting seen, PortAnswer ports, int seconds)
+    private static string Judge(DeathTimeouts timeouts, SuspectSnapshot seen, PortProbeResult ports, int seconds)
     {
         var rule = new DeathRule(timeouts, turn: 0);
         for (var second = 1; second <= seconds; second++)
@@ -205,13 +205,13 @@ public sealed class DeathRuleTests
     /// <param name="ports">The initial of the ports' answer in each step. The last one stays.</param>
     /// <param name="failures">The number of first steps without a majority.</param>
     /// <param name="pause">The seconds for which the reporting silo stands still in its second step.</param>
-    private static string Play(DeathTimeouts timeouts, Sighting seen, string ports, int failures = 0, int pause = 0)
+    private static string Play(DeathTimeouts timeouts, SuspectSnapshot seen, string ports, int failures = 0, int pause = 0)
     {
         var rule = new DeathRule(timeouts, turn: 0);
         for (var step = 0; step < 200; step++)
         {
             var second = step + 1 + (step > 0 ? pause : 0);
-            var answer = Enum.GetValues<PortAnswer>().Single(each => $"{each}"[0] == ports[Math.Min(step, ports.Length - 1)]);
+            var answer = Enum.GetValues<PortProbeResult>().Single(each => $"{each}"[0] == ports[Math.Min(step, ports.Length - 1)]);
             if (rule.NeedsPorts(seen))
             {
                 rule.OnPorts(answer);

@@ -23,7 +23,7 @@ public sealed class SiloPortCheckTests
         Skipping.Unless(silo != Port.Full || OperatingSystem.IsLinux(), "Only Linux is known to leave a connection unanswered when the queue is full.");
         using var first = new Listener(silo);
         using var second = new Listener(gossip);
-        Assert.Equal(hasEnded, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], DeathRule.ConnectTimeout, Token) == PortAnswer.Refusing);
+        Assert.Equal(hasEnded, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], DeathRule.ConnectTimeout, Token) == PortProbeResult.Refusing);
     }
 
     [Theory]
@@ -35,7 +35,7 @@ public sealed class SiloPortCheckTests
         Skipping.Unless(OperatingSystem.IsLinux(), "Only Linux is known to leave a connection unanswered when the queue is full.");
         using var first = new Listener(Port.Full);
         using var second = new Listener(gossip);
-        Assert.Equal(isSilent, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], DeathRule.ConnectTimeout, Token) == PortAnswer.Silent);
+        Assert.Equal(isSilent, await SiloPortCheck.CheckAsync([first.Endpoint, second.Endpoint], DeathRule.ConnectTimeout, Token) == PortProbeResult.Silent);
     }
 
     public enum Port

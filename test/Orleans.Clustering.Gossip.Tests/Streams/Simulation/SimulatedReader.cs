@@ -80,7 +80,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
         {
             var stream = Time.Pick(streams);
             var queue = Time.Pick<SubscriberQueue?>([null, .. stream.Queues.Values]);
-            var owed = queue?.Batches ?? stream.Unaddressed.Select(static batch => new OwedBatch(batch));
+            var owed = queue?.Batches ?? stream.Unaddressed.Select(static batch => new UndeliveredBatch(batch));
             _world.Checker.OnDiscarded(stream.Id, owed.SelectMany(NumbersOf), queue?.Subscriber);
             Engine.Discard(Time.Now, stream, queue);
         }
@@ -98,7 +98,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
     {
     }
 
-    private static IEnumerable<int> NumbersOf(OwedBatch owed) => DeliveryWorld.NumbersOf(owed.Batch.Stored, owed.Skipped);
+    private static IEnumerable<int> NumbersOf(UndeliveredBatch owed) => DeliveryWorld.NumbersOf(owed.Batch.Stored, owed.Skipped);
 
     /// <summary>Runs a step of this silo within some seconds, unless it has crashed by then.</summary>
     private void Later(double seconds, Action step) => Time.Within(seconds, () => Run(step));

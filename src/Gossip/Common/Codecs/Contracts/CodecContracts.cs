@@ -26,18 +26,18 @@ internal abstract class CodecContracts
     public abstract JsonTypeInfo ContractOf(Type type);
 
     /// <exception cref="PayloadException">The codec cannot write the type.</exception>
-    public abstract Treatment TreatmentOf(Type type);
+    public abstract ConverterKind ConverterKindOf(Type type);
 
-    public abstract object? Read(Type type, ReadOnlyMemory<byte> encoded, FormOptions options);
+    public abstract object? Read(Type type, ReadOnlyMemory<byte> encoded, EncodingOptions options);
 
     public abstract void ReadEmpty(JsonTypeInfo collection);
 
     /// <summary>Whether some bytes have U+FFFD from a writer that puts it in place of half a surrogate pair.</summary>
     public abstract bool MayHaveChangedText(ReadOnlySpan<byte> written);
 
-    protected static Treatment TreatmentOf(JsonTypeInfo info) => info.Kind switch
+    protected static ConverterKind ConverterKindOf(JsonTypeInfo info) => info.Kind switch
     {
-        JsonTypeInfoKind.None when !TypeOrigin.IsLibrary(info.Converter.GetType()) => Treatment.Converted,
-        _ => Treatment.ByContract,
+        JsonTypeInfoKind.None when !TypeOrigin.IsLibrary(info.Converter.GetType()) => ConverterKind.Converted,
+        _ => ConverterKind.ByContract,
     };
 }

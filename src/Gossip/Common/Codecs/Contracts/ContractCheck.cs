@@ -59,7 +59,7 @@ internal sealed class ContractCheck
             return;
         }
 
-        if (FindObstacle(info) is { } reason)
+        if (Validate(info) is { } reason)
         {
             Refuse(type, member, reason);
         }
@@ -94,7 +94,7 @@ internal sealed class ContractCheck
     {
         try
         {
-            if (_codec.TreatmentOf(type) != Treatment.ByContract)
+            if (_codec.ConverterKindOf(type) != ConverterKind.ByContract)
             {
                 return null;
             }
@@ -109,21 +109,21 @@ internal sealed class ContractCheck
         }
         catch (Exception e) when (e is PayloadException or NotSupportedException or InvalidOperationException)
         {
-            Refuse(type, member, Remedies.For(type, _root, e.Message, edit: null));
+            Refuse(type, member, SerializationHints.For(type, _root, e.Message, edit: null));
             return null;
         }
     }
 
-    private string? FindObstacle(JsonTypeInfo info) => info switch
+    private string? Validate(JsonTypeInfo info) => info switch
     {
         _ when IsProcessLocal(info.Type) => "it is meaningful only in this process. Send its name or its value instead.",
         _ when IsStack(info.Type) => "a stack arrives in reverse order. Send a list.",
         { Kind: not JsonTypeInfoKind.Object } => null,
         _ when info.PolymorphismOptions?.DerivedTypes.FirstOrDefault(static each => each.TypeDiscriminator is null).DerivedType is { Name: var name } =>
             $"[JsonDerivedType(typeof({name}))] has no type discriminator. Add one: [JsonDerivedType(typeof({name}), \"{name}\")].",
-        { Type.IsAbstract: true, PolymorphismOptions: null } => Remedies.For(
+        { Type.IsAbstract: true, PolymorphismOptions: null } => SerializationHints.For(
             info.Type, _root, "it is abstract, so the receiver cannot create it.", "Make it closed, or list its derived types with [JsonDerivedType]."),
-        { Type.IsAbstract: false } when !HasConstructor(info) => Remedies.For(
+        { Type.IsAbstract: false } when !HasConstructor(info) => SerializationHints.For(
             info.Type, _root, "it has no constructor that the receiver can call.", "Make a constructor public, or mark one with [JsonConstructor]."),
         _ => null,
     };

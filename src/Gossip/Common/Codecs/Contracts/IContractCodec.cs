@@ -5,7 +5,7 @@ namespace Gossip.Codecs;
 
 /// <summary>What a value is written or read for, beyond its bytes.</summary>
 [Flags]
-internal enum FormOptions
+internal enum EncodingOptions
 {
     None = 0,
 
@@ -26,7 +26,7 @@ internal enum FormOptions
 }
 
 /// <summary>How a codec writes the values of a type.</summary>
-internal enum Treatment
+internal enum ConverterKind
 {
     /// <summary>As one number, text or time, which is exact.</summary>
     Scalar,
@@ -50,7 +50,7 @@ internal interface IContractCodec : IMessageCodec
     CodecContracts ContractsOf(JsonTypeInfo? root);
 
     /// <summary>Writes a value, and does not read it back.</summary>
-    void Write<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, FormOptions options);
+    void Write<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, EncodingOptions options);
 
-    T Read<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract, FormOptions options);
+    T Read<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract, EncodingOptions options);
 }

@@ -134,7 +134,7 @@ internal static class PayloadContracts
         {
             var member = property.AttributeProvider as MemberInfo;
             property.Set ??= FindSetter(member);
-            if (IsKeptFromOrleans(layout, member) || MemberMarks.IsWithheld(member) || ValueMember.IsLock(property.PropertyType))
+            if (IsKeptFromOrleans(layout, member) || SerializerAttributes.IsWithheld(member) || ValueMember.IsLock(property.PropertyType))
             {
                 (property.Get, property.IsRequired) = (null, false); // it is still read, because earlier values may have it
             }
@@ -193,6 +193,6 @@ internal static class PayloadContracts
             ? $"Copy this proxy into a plain {declared.Name}."
             : $"Add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] to {declared.Name}, or declare the object as {actual.Name}.";
         throw new PayloadException(
-            Remedies.For(declared, root: null, $"{actual} is sent as its base type {declared}, and would lose its other members.", edit));
+            SerializationHints.For(declared, root: null, $"{actual} is sent as its base type {declared}, and would lose its other members.", edit));
     }
 }

@@ -35,7 +35,7 @@ internal static class StoredContracts
                 continue;
             }
 
-            if (MemberMarks.OtherName(member)?.Replace("_", "", StringComparison.Ordinal) is { } name && RuntimeFeature.IsDynamicCodeSupported)
+            if (SerializerAttributes.OtherName(member)?.Replace("_", "", StringComparison.Ordinal) is { } name && RuntimeFeature.IsDynamicCodeSupported)
             {
                 AddOtherName(info, property, member, name);
             }

@@ -34,9 +34,9 @@ public sealed class JsonCodec : IMessageCodec, IContractCodec
 
     CodecContracts IContractCodec.ContractsOf(JsonTypeInfo? root) => ContractsOf(root ?? throw new PayloadException(PayloadContracts.NeedsReflection));
 
-    T IContractCodec.Read<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract, FormOptions options) => Decode(encoded, contract);
+    T IContractCodec.Read<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract, EncodingOptions options) => Decode(encoded, contract);
 
-    void IContractCodec.Write<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, FormOptions options)
+    void IContractCodec.Write<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, EncodingOptions options)
     {
         try
         {

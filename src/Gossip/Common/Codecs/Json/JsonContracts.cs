@@ -11,15 +11,16 @@ internal sealed class JsonContracts(JsonTypeInfo first) : CodecContracts
 
     public override JsonTypeInfo ContractOf(Type type) => type == first.Type ? first : first.Options.GetTypeInfo(type);
 
-    public override Treatment TreatmentOf(Type type) => ContractOf(type) switch
+    public override ConverterKind ConverterKindOf(Type type) => ContractOf(type) switch
     {
-        _ when type == typeof(object) => Treatment.Untyped,
+        _ when type == typeof(object) => ConverterKind.Untyped,
         { Kind: JsonTypeInfoKind.None } info when TypeOrigin.IsLibrary(info.Converter.GetType()) && (type.IsEnum || Scalars.Find(type) is not null) =>
-            Treatment.Scalar,
-        var info => TreatmentOf(info),
+            ConverterKind.Scalar,
+        var info => ConverterKindOf(info),
     };
 
-    public override object? Read(Type type, ReadOnlyMemory<byte> encoded, FormOptions options) => JsonSerializer.Deserialize(encoded.Span, ContractOf(type));
+    public override object? Read(Type type, ReadOnlyMemory<byte> encoded, EncodingOptions options) =>
+        JsonSerializer.Deserialize(encoded.Span, ContractOf(type));
 
     public override void ReadEmpty(JsonTypeInfo collection) =>
         JsonSerializer.Deserialize(collection.Kind == JsonTypeInfoKind.Dictionary ? "{}"u8 : "[]"u8, collection);

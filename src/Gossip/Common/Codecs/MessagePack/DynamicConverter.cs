@@ -11,7 +11,7 @@ internal sealed class DynamicConverter(MessagePackContracts contracts) : Message
 {
     internal override Type Type => typeof(object);
 
-    internal override Treatment Treatment => Treatment.Untyped;
+    internal override ConverterKind ConverterKind => ConverterKind.Untyped;
 
     internal override void WriteObject(ref MessagePackWriter writer, object value)
     {

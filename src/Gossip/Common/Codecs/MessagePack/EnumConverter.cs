@@ -19,7 +19,7 @@ internal sealed class EnumConverter(Type type, bool storesNames) : MessagePackCo
 
     internal override Type Type => type;
 
-    internal override Treatment Treatment => Treatment.Scalar;
+    internal override ConverterKind ConverterKind => ConverterKind.Scalar;
 
     /// <summary>The names that attributes give to members, so that those can be renamed.</summary>
     private (string InSource, string Stored)[] Renamed => field ??=
@@ -32,7 +32,7 @@ internal sealed class EnumConverter(Type type, bool storesNames) : MessagePackCo
 
     internal override void WriteObject(ref MessagePackWriter writer, object value)
     {
-        if (writer.Options.HasFlag(FormOptions.Stored) && (storesNames || writer.NamesEnums))
+        if (writer.Options.HasFlag(EncodingOptions.Stored) && (storesNames || writer.NamesEnums))
         {
             var name = value.ToString();
             writer.WriteString(Array.Find(Renamed, each => each.InSource == name).Stored ?? name);

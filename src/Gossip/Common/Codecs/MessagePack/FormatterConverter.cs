@@ -9,10 +9,10 @@ namespace Gossip.Codecs;
 /// <param name="contracts">Has the options for the formatter.</param>
 /// <param name="treatment">Whether the library or the application has written the formatter.</param>
 /// <param name="writesArray">Whether the type has integer keys. A map is then a value from before it had its attributes.</param>
-internal sealed class FormatterConverter<T>(IMessagePackFormatter<T> formatter, MessagePackContracts contracts, Treatment treatment, bool writesArray)
+internal sealed class FormatterConverter<T>(IMessagePackFormatter<T> formatter, MessagePackContracts contracts, ConverterKind treatment, bool writesArray)
     : MessagePackConverter<T>
 {
-    internal override Treatment Treatment => treatment;
+    internal override ConverterKind ConverterKind => treatment;
 
     private ObjectConverter ByName => field ??= new(contracts.ContractOf(typeof(T)), contracts);
 

@@ -13,7 +13,7 @@ internal sealed class JsonElementConverter : MessagePackConverter
 {
     internal override Type Type => typeof(JsonElement);
 
-    internal override Treatment Treatment => Treatment.Untyped;
+    internal override ConverterKind ConverterKind => ConverterKind.Untyped;
 
     internal override bool AcceptsNil => true;
 

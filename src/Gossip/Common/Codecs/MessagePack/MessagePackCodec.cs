@@ -82,14 +82,14 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
     public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) => ReadBack.Encode(this, output, value, contract);
 
     /// <inheritdoc/>
-    public T Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract) => ((IContractCodec)this).Read(encoded, contract, FormOptions.None);
+    public T Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract) => ((IContractCodec)this).Read(encoded, contract, EncodingOptions.None);
 
     CodecContracts IContractCodec.ContractsOf(JsonTypeInfo? root) => GetContracts(root);
 
-    T IContractCodec.Read<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract, FormOptions options) =>
+    T IContractCodec.Read<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract, EncodingOptions options) =>
         GetRootSlot(contract).ReadPayload<T>(encoded, options);
 
-    void IContractCodec.Write<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, FormOptions options)
+    void IContractCodec.Write<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, EncodingOptions options)
     {
         try
         {

@@ -58,20 +58,20 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
 
     /// <summary>Gets a comparer for the keys of one received collection. It withstands keys that an attacker chose for their equal hash codes.</summary>
     /// <remarks>With trimming or native AOT it avoids MessagePack-CSharp's comparers, whose reflection would cause warnings in every user's build.</remarks>
-    public IEqualityComparer<T> KeyComparer<T>() => FormatterSupport.IsAvailable ? Security.GetEqualityComparer<T>() : CollisionGuard<T>.Create();
+    public IEqualityComparer<T> KeyComparer<T>() => FormatterSupport.IsAvailable ? Security.GetEqualityComparer<T>() : CollisionSafeComparer<T>.Create();
 
     public override JsonTypeInfo ContractOf(Type type) => _jsonOptions?.GetTypeInfo(type) ?? throw new PayloadException(
         JsonSerializer.IsReflectionEnabledByDefault
             ? $"{type} has no contract. Register it with a JsonTypeInfo<{type.Name}>."
             : PayloadContracts.NeedsReflection);
 
-    public override Treatment TreatmentOf(Type type) => GetConverter(type) switch
+    public override ConverterKind ConverterKindOf(Type type) => GetConverter(type) switch
     {
-        JsonValueConverter => TreatmentOf(ContractOf(type)),
-        var converter => converter.Treatment,
+        JsonValueConverter => ConverterKindOf(ContractOf(type)),
+        var converter => converter.ConverterKind,
     };
 
-    public override object? Read(Type type, ReadOnlyMemory<byte> encoded, FormOptions options) =>
+    public override object? Read(Type type, ReadOnlyMemory<byte> encoded, EncodingOptions options) =>
         encoded.Span is [MessagePackCode.Nil] ? null : GetRootSlot(type).ReadPayload<object>(encoded, options);
 
     public override void ReadEmpty(JsonTypeInfo collection)
@@ -113,7 +113,8 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
         {
             var converters = (_jsonOptions?.Converters ?? []).Where(each => each.CanConvert(type)).Select(static each => each.GetType());
             return new EnumConverter(
-                type, converters.Append(MemberMarks.JsonConverter(type)).Append(MemberMarks.OtherConverter(type)).Any(MemberMarks.NamesEnums));
+                type, converters.Append(
+                    SerializerAttributes.JsonConverter(type)).Append(SerializerAttributes.OtherConverter(type)).Any(SerializerAttributes.NamesEnums));
         }
 
         if (type == typeof(JsonElement))
@@ -193,7 +194,7 @@ internal sealed class MessagePackContracts : CodecContracts, IFormatterResolver
             formatter = StandardResolverAllowPrivate.Instance.GetFormatterDynamic(type)!;
         }
 
-        var treatment = isGenerated || type.IsGenericType || type.IsArray ? Treatment.ByAttributes : Treatment.Converted;
+        var treatment = isGenerated || type.IsGenericType || type.IsArray ? ConverterKind.ByAttributes : ConverterKind.Converted;
         return (MessagePackConverter)Activator.CreateInstance(
             typeof(FormatterConverter<>).MakeGenericType(type), formatter, this, treatment, AnnotatedType.HasIntegerKeys(type))!;
     }

@@ -16,7 +16,7 @@ public abstract class MessagePackConverter
     /// </summary>
     internal virtual bool AcceptsNil => false;
 
-    internal virtual Treatment Treatment => Treatment.ByContract;
+    internal virtual ConverterKind ConverterKind => ConverterKind.ByContract;
 
     /// <summary>Writes a value that is not null.</summary>
     internal abstract void WriteObject(ref MessagePackWriter writer, object value);
@@ -34,7 +34,7 @@ public abstract class MessagePackConverter<T> : MessagePackConverter
 {
     internal sealed override Type Type => typeof(T);
 
-    internal override Treatment Treatment => Treatment.Converted;
+    internal override ConverterKind ConverterKind => ConverterKind.Converted;
 
     /// <summary>Writes a value. Write exactly one MessagePack value, which can be an array or a map.</summary>
     /// <param name="writer">The writer.</param>

@@ -53,7 +53,7 @@ public ref struct MessagePackReader
     /// <summary>Whether an object of the application has begun. Only the first one names its class.</summary>
     internal bool HasMetObject { get; set; }
 
-    internal FormOptions Options { get; init; }
+    internal EncodingOptions Options { get; init; }
 
     /// <summary>Set if the class of the first object is derived from the type that is read.</summary>
     internal StoredClass? DerivedClass { get; set; }

@@ -17,12 +17,12 @@ internal sealed class MessagePackSlot(MessagePackContracts contracts, Type type)
     private MessagePackConverter Converter => _converter ??= contracts.GetConverter(_underlying ?? type);
 
     /// <summary>Gets the comparer for received keys. It resists hash collision attacks, unless Orleans must be able to write it.</summary>
-    public IEqualityComparer<T> Comparer<T>(FormOptions options) =>
-        options.HasFlag(FormOptions.ForGrainCalls) ? EqualityComparer<T>.Default : contracts.KeyComparer<T>();
+    public IEqualityComparer<T> Comparer<T>(EncodingOptions options) =>
+        options.HasFlag(EncodingOptions.ForGrainCalls) ? EqualityComparer<T>.Default : contracts.KeyComparer<T>();
 
     /// <summary>Reads a whole payload.</summary>
     /// <typeparam name="T">The slot's type, or <see cref="object"/>.</typeparam>
-    public T ReadPayload<T>(ReadOnlyMemory<byte> encoded, FormOptions options)
+    public T ReadPayload<T>(ReadOnlyMemory<byte> encoded, EncodingOptions options)
     {
         var reader = new MessagePackReader(new MessagePack.MessagePackReader(encoded), contracts.MaxDepth) { Options = options };
         T? value;

@@ -52,8 +52,8 @@ public ref struct MessagePackWriter
         _maxDepth = maxDepth;
     }
 
-    /// <summary>It loses <see cref="FormOptions.NamesClass"/> after the first object.</summary>
-    internal FormOptions Options { get; set; }
+    /// <summary>It loses <see cref="EncodingOptions.NamesClass"/> after the first object.</summary>
+    internal EncodingOptions Options { get; set; }
 
     /// <summary>Whether the member that is being written has a converter that asks for the names of enumerations.</summary>
     internal bool NamesEnums { get; set; }
@@ -223,7 +223,7 @@ public ref struct MessagePackWriter
             return;
         }
 
-        if (Options.HasFlag(FormOptions.HasOrleansForm))
+        if (Options.HasFlag(EncodingOptions.HasOrleansForm))
         {
             throw new PayloadException($"A {TypeNames.InSource(collection.GetType())} would lose its comparer.");
         }

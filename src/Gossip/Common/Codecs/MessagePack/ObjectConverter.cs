@@ -110,7 +110,7 @@ internal sealed class ObjectConverter : MessagePackConverter
             instance = ReadWithConstructor(constructor, ref reader, ref found);
         }
 
-        if (found < _deserializedProperties.Length && reader.Options.HasFlag(FormOptions.Stored))
+        if (found < _deserializedProperties.Length && reader.Options.HasFlag(EncodingOptions.Stored))
         {
             ThrowIfRenamed(start);
         }
@@ -189,12 +189,12 @@ internal sealed class ObjectConverter : MessagePackConverter
 
     private void WriteHeader(ref MessagePackWriter writer, int count)
     {
-        var namesClass = writer.Options.HasFlag(FormOptions.NamesClass) && _encodedClass is not null;
+        var namesClass = writer.Options.HasFlag(EncodingOptions.NamesClass) && _encodedClass is not null;
         writer.WriteMapHeader(count + (namesClass ? 1 : 0) + (_encodedDiscriminator.Length == 0 ? 0 : 1));
         if (namesClass)
         {
             writer.WriteRaw(_encodedClass);
-            writer.Options &= ~FormOptions.NamesClass;
+            writer.Options &= ~EncodingOptions.NamesClass;
         }
 
         writer.WriteRaw(_encodedDiscriminator);

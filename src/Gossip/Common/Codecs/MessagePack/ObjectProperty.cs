@@ -27,7 +27,7 @@ internal sealed class ObjectProperty
     {
         var member = info.AttributeProvider as MemberInfo;
         var isOtherName = info.Order == StoredContracts.OrderOfOtherName;
-        _ignoresCase = member is not null && MemberMarks.OtherName(member) is not null;
+        _ignoresCase = member is not null && SerializerAttributes.OtherName(member) is not null;
         var name = member is null || isOtherName ? info.Name : member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? member.Name;
         Name = Encoding.UTF8.GetBytes(name);
         var encoded = new ArrayBufferWriter<byte>();
@@ -39,7 +39,8 @@ internal sealed class ObjectProperty
         _slot = new MessagePackSlot(contracts, info.PropertyType);
         _get = info.Get;
         _shouldSerialize = info.ShouldSerialize;
-        _namesEnums = MemberMarks.NamesEnums(MemberMarks.JsonConverter(member)) || MemberMarks.NamesEnums(MemberMarks.OtherConverter(member));
+        _namesEnums = SerializerAttributes.NamesEnums(SerializerAttributes.JsonConverter(member))
+            || SerializerAttributes.NamesEnums(SerializerAttributes.OtherConverter(member));
         IsRequired =
             _get is not null && (info.IsRequired || info.AssociatedParameter is { HasDefaultValue: false, IsNullable: false, IsMemberInitializer: false });
         if (info.AssociatedParameter is not { } parameter)

@@ -29,7 +29,7 @@ internal sealed class PayloadSecurity : MessagePackSecurity
             return (IEqualityComparer<T>)(object)ObjectKeyComparer.Default;
         }
 
-        return BuiltInComparer<T>.Comparer ?? new CollisionGuard<T>();
+        return BuiltInComparer<T>.Comparer ?? new CollisionSafeComparer<T>();
     }
 
     private static class BuiltInComparer<T>

@@ -104,7 +104,7 @@ internal static class Scalars
     private static void WriteBigInteger(ref MessagePackWriter writer, BigInteger value)
     {
         var text = value.ToString(CultureInfo.InvariantCulture);
-        var limit = writer.Options.HasFlag(FormOptions.HasOrleansForm) ? MaxTextLength : MaxDigits;
+        var limit = writer.Options.HasFlag(EncodingOptions.HasOrleansForm) ? MaxTextLength : MaxDigits;
         writer.WriteString(text.Length <= limit ? text : throw new PayloadException($"A BigInteger has more than {limit} digits. Use its bytes instead."));
     }
 
@@ -200,7 +200,7 @@ internal delegate T ScalarReader<out T>(ref MessagePackReader reader);
 /// <summary>Converts a type to and from a single MessagePack value.</summary>
 internal sealed class ScalarConverter<T>(ScalarWriter<T> write, ScalarReader<T> read) : MessagePackConverter<T>
 {
-    internal override Treatment Treatment => Treatment.Scalar;
+    internal override ConverterKind ConverterKind => ConverterKind.Scalar;
 
     public override void Write(ref MessagePackWriter writer, T value) => write(ref writer, value);
 

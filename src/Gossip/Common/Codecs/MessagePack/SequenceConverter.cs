@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Gossip.Codecs;
 
 /// <summary>Converts collections to and from arrays. Memory is allocated as elements are read, because the count in the header is untrusted.</summary>
-internal sealed class SequenceConverter<T>(Type type, MessagePackSlot element, Func<List<T>, FormOptions, object> build) : MessagePackConverter
+internal sealed class SequenceConverter<T>(Type type, MessagePackSlot element, Func<List<T>, EncodingOptions, object> build) : MessagePackConverter
 {
     internal override Type Type => type;
 

@@ -55,7 +55,7 @@ internal sealed class SequenceConverterFactory<T> : SequenceConverterFactory
     public override MessagePackConverter CreateConverter(JsonTypeInfo info, MessagePackSlot element) =>
         new SequenceConverter<T>(info.Type, element, Builder(info, element));
 
-    private static Func<List<T>, FormOptions, object> Builder(JsonTypeInfo info, MessagePackSlot element)
+    private static Func<List<T>, EncodingOptions, object> Builder(JsonTypeInfo info, MessagePackSlot element)
     {
         var type = info.Type;
         return info switch

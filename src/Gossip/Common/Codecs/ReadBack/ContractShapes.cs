@@ -16,8 +16,8 @@ internal sealed class ContractShapes(CodecContracts codec)
             return new(layout) { Open = OpenMembersOf(layout), IsFinal = true };
         }
 
-        var treatment = codec.TreatmentOf(type);
-        if (treatment is not (Treatment.ByContract or Treatment.ByAttributes) || codec.ContractOf(type) is not { Options.ReferenceHandler: null } info)
+        var treatment = codec.ConverterKindOf(type);
+        if (treatment is not (ConverterKind.ByContract or ConverterKind.ByAttributes) || codec.ContractOf(type) is not { Options.ReferenceHandler: null } info)
         {
             return new(layout);
         }
@@ -25,13 +25,13 @@ internal sealed class ContractShapes(CodecContracts codec)
         if (RunsNoCode(info, layout, treatment) && CarriesState(info, layout, treatment))
         {
             // A contract refuses a derived object.
-            return new(layout) { Open = OpenMembersOf(layout), IsFinal = treatment == Treatment.ByContract || type.IsSealed };
+            return new(layout) { Open = OpenMembersOf(layout), IsFinal = treatment == ConverterKind.ByContract || type.IsSealed };
         }
 
         return IsSimpleCollection(info, layout) ? new(layout) { HasOnlyItems = items => HasOnlyItems(items, type) } : new(layout);
     }
 
-    private static bool RunsNoCode(JsonTypeInfo info, ValueLayout layout, Treatment treatment)
+    private static bool RunsNoCode(JsonTypeInfo info, ValueLayout layout, ConverterKind treatment)
     {
         if (info is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, OnDeserializing: null, OnDeserialized: null })
         {
@@ -43,7 +43,7 @@ internal sealed class ContractShapes(CodecContracts codec)
             return false;
         }
 
-        return treatment == Treatment.ByAttributes ? AnnotatedType.IsReadWithoutCode(layout) : HasProvenConstructor(info, layout);
+        return treatment == ConverterKind.ByAttributes ? AnnotatedType.IsReadWithoutCode(layout) : HasProvenConstructor(info, layout);
     }
 
     private static bool HasProvenConstructor(JsonTypeInfo info, ValueLayout layout)
@@ -66,7 +66,7 @@ internal sealed class ContractShapes(CodecContracts codec)
     }
 
     /// <summary>Whether a contract has each member of the state, and no setter beside them.</summary>
-    private static bool CarriesState(JsonTypeInfo info, ValueLayout layout, Treatment treatment)
+    private static bool CarriesState(JsonTypeInfo info, ValueLayout layout, ConverterKind treatment)
     {
         if (layout is { IsEquatable: true, State: [] })
         {
@@ -78,14 +78,14 @@ internal sealed class ContractShapes(CodecContracts codec)
         return !carriers.Contains(null) && !others.Any(static property => property is { Get: not null, Set: not null });
     }
 
-    private static bool Carries(JsonPropertyInfo property, ValueMember member, Treatment treatment)
+    private static bool Carries(JsonPropertyInfo property, ValueMember member, ConverterKind treatment)
     {
         if (!member.IsDirect || (property.AttributeProvider as MemberInfo)?.HasSameMetadataDefinitionAs(member.Info) != true)
         {
             return false;
         }
 
-        var isRead = treatment == Treatment.ByContract
+        var isRead = treatment == ConverterKind.ByContract
             ? PayloadContracts.IsRead(property)
             : member.Info is PropertyInfo { CanWrite: true } or FieldInfo { IsInitOnly: false };
         return isRead && IsWrittenAsItIs(property);
@@ -118,7 +118,7 @@ internal sealed class ContractShapes(CodecContracts codec)
         return hasSimpleKeys && layout.Type.Name != typeof(ArraySegment<>).Name;
     }
 
-    private bool IsScalar(Type type) => codec.TreatmentOf(ValueLayout.WithoutNullable(type)) == Treatment.Scalar;
+    private bool IsScalar(Type type) => codec.ConverterKindOf(ValueLayout.WithoutNullable(type)) == ConverterKind.Scalar;
 
     private ValueMember[] OpenMembersOf(ValueLayout layout) => Array.FindAll(layout.State, member => !IsScalar(member.Type));
 }

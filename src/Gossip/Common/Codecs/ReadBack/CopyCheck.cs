@@ -19,7 +19,7 @@ internal sealed class CopyCheck(Type type, ComparisonRules rules, Func<ReadOnlyM
     private bool HasConcurrentCollection => Layouts.Any(static layout => layout.Type.Namespace == "System.Collections.Concurrent");
 
     /// <summary>Says why the bytes do not keep the value, or returns null. A reader runs code of the application, which may throw anything.</summary>
-    public PayloadException? FindObstacle(object? value, ReadOnlyMemory<byte> written, Func<Difference, string> describe)
+    public PayloadException? Validate(object? value, ReadOnlyMemory<byte> written, Func<Difference, string> describe)
     {
         try
         {

@@ -194,7 +194,7 @@ internal sealed class CopyComparison(ComparisonRules rules)
     private Difference? CompareItems(object original, object copy, ValueLayout layout)
     {
         var items = ValueLayout.ItemsOf(original);
-        var copies = new ItemCopies(original, ValueLayout.ItemsOf(copy), layout.Element, IsCopy);
+        var copies = new ItemMatcher(original, ValueLayout.ItemsOf(copy), layout.Element, IsCopy);
         for (var i = 0; i < Math.Min(items.Count, copies.Count); i++)
         {
             if (Compare(items[i], copies.Find(items[i], i), layout.Element) is { } difference)

@@ -11,7 +11,8 @@ internal static class FieldAccessors
     /// <summary>Whether an ignored property returns a field, and no public property that is not ignored uses it.</summary>
     public static bool IsShownOnlyByIgnored(FieldInfo field, PropertyInfo[] properties)
     {
-        var byExclusion = properties.Where(static property => property.CanRead).ToLookup(MemberMarks.IsExcluded, static property => property.GetMethod!);
+        var byExclusion =
+            properties.Where(static property => property.CanRead).ToLookup(SerializerAttributes.IsExcluded, static property => property.GetMethod!);
         return byExclusion[true].Any(getter => Returns(getter, field))
             && !byExclusion[false].Where(static getter => getter.IsPublic).SelectMany(Instruction.AllOf).Any(step => step.Names(field));
     }
@@ -22,7 +23,8 @@ internal static class FieldAccessors
     public static MethodInfo[] FillersOf(FieldInfo field, Type owner)
     {
         var properties = owner.GetProperties(ValueLayout.Declared & ~BindingFlags.DeclaredOnly).Union(field.DeclaringType!.GetProperties(ValueLayout.Declared));
-        var serialized = owner.GetProperties().Where(static property => !MemberMarks.IsExcluded(property)).Select(static property => property.GetGetMethod());
+        var serialized =
+            owner.GetProperties().Where(static property => !SerializerAttributes.IsExcluded(property)).Select(static property => property.GetGetMethod());
         var assigning = properties.Select(static property => property.GetMethod)
             .Append(owner.GetMethod(nameof(GetHashCode), []))
             .Append(owner.GetMethod(nameof(ToString), []))

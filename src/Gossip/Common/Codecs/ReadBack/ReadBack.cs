@@ -9,12 +9,13 @@ internal sealed class ReadBack(CodecContracts contracts)
     private readonly PlainValues _plain = new(new ContractShapes(contracts).Examine);
 
     /// <summary>Writes a value in one form only, as for a caller who has chosen the codec.</summary>
-    public static void Encode<T>(IContractCodec codec, IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, FormOptions options = FormOptions.Chosen)
+    public static void Encode<T>(
+        IContractCodec codec, IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract, EncodingOptions options = EncodingOptions.Chosen)
     {
         using var buffer = PayloadBuffer.Rent();
-        if (Write(new NamedValue<T>(codec, value, contract, options), buffer) is { } obstacle)
+        if (Write(new NamedValue<T>(codec, value, contract, options), buffer) is { } problem)
         {
-            throw obstacle;
+            throw problem;
         }
 
         output.Write(buffer.Written.Span);
@@ -38,11 +39,11 @@ internal sealed class ReadBack(CodecContracts contracts)
 
     private PayloadException? Read<T>(NamedValue<T> value, Type type, ReadOnlyMemory<byte> written, IReadOnlySet<Type>? harmless)
     {
-        var rules = new ComparisonRules { IsConverted = IsConverted, IsLenient = value.Options.HasFlag(FormOptions.Chosen) };
+        var rules = new ComparisonRules { IsConverted = IsConverted, IsLenient = value.Options.HasFlag(EncodingOptions.Chosen) };
         var check = new CopyCheck(type, rules, bytes => contracts.Read(type, bytes, value.Options), value.ToBytes);
-        if (check.FindObstacle(value.Value, written, difference => Remedies.For(difference, type, contracts.CodecName)) is { } obstacle)
+        if (check.Validate(value.Value, written, difference => SerializationHints.For(difference, type, contracts.CodecName)) is { } problem)
         {
-            return obstacle;
+            return problem;
         }
 
         return harmless is null ? null : Secrets.FindFirst(check.Layouts, layout => layout.Secrets.FindByName(harmless));
@@ -67,11 +68,11 @@ internal sealed class ReadBack(CodecContracts contracts)
     }
 
     /// <summary>A part that the codec cannot write has no converter.</summary>
-    private bool IsConverted(Type type) => contracts.CheckOf(type).Refusal is null && contracts.TreatmentOf(type) == Treatment.Converted;
+    private bool IsConverted(Type type) => contracts.CheckOf(type).Refusal is null && contracts.ConverterKindOf(type) == ConverterKind.Converted;
 }
 
 /// <summary>A value, with all that a codec needs to write it by the names of its members.</summary>
-internal readonly record struct NamedValue<T>(IContractCodec Codec, T Value, JsonTypeInfo<T>? Contract, FormOptions Options)
+internal readonly record struct NamedValue<T>(IContractCodec Codec, T Value, JsonTypeInfo<T>? Contract, EncodingOptions Options)
 {
     public void WriteTo(IBufferWriter<byte> output) => Codec.Write(output, Value, Contract, Options);
 

@@ -14,12 +14,13 @@ internal sealed class Secrets
     public Secrets(ValueLayout layout)
     {
         MemberInfo[] all =
-            [layout.Type, .. layout.Type.GetMembers(BindingFlags.Instance | BindingFlags.Public).Where(static member => !MemberMarks.IsExcluded(member))];
+            [layout.Type, .. layout.Type.GetMembers(
+                BindingFlags.Instance | BindingFlags.Public).Where(static member => !SerializerAttributes.IsExcluded(member))];
         _type = layout.Type;
-        var withoutOwn = all.Where(static member => MemberMarks.JsonConverter(member) is null);
-        HasOnlyOtherConverter = withoutOwn.Select(MemberMarks.OtherConverter).Any(MemberMarks.MayHide);
-        _hasConverter = HasOnlyOtherConverter || all.Select(MemberMarks.JsonConverter).Any(MemberMarks.MayHide);
-        _withheldWithId = layout.Members.Where(static member => member.HasId).FirstOrDefault(static member => MemberMarks.IsWithheld(member.Info));
+        var withoutOwn = all.Where(static member => SerializerAttributes.JsonConverter(member) is null);
+        HasOnlyOtherConverter = withoutOwn.Select(SerializerAttributes.OtherConverter).Any(SerializerAttributes.MayHide);
+        _hasConverter = HasOnlyOtherConverter || all.Select(SerializerAttributes.JsonConverter).Any(SerializerAttributes.MayHide);
+        _withheldWithId = layout.Members.Where(static member => member.HasId).FirstOrDefault(static member => SerializerAttributes.IsWithheld(member.Info));
     }
 
     /// <summary>Whether the type or a member has a converter of Newtonsoft.Json, and none of System.Text.Json.</summary>

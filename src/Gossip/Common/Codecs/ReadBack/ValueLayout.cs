@@ -26,7 +26,7 @@ internal sealed class ValueLayout
         Type = type;
         IsCollection = IsCollectionType(type);
         IsQuery = IsCollection && IsOfCompilerOrLinq(type);
-        IsOrleans = levels.Exists(static level => MemberMarks.Has(level, "Orleans.GenerateSerializerAttribute"));
+        IsOrleans = levels.Exists(static level => SerializerAttributes.Has(level, "Orleans.GenerateSerializerAttribute"));
         IsDocument = levels.Exists(static level => level.FullName is "Newtonsoft.Json.Linq.JToken" or "System.Xml.Linq.XNode" or "System.Text.StringBuilder");
         IsEquatable = HasWholeEquals(levels);
         Members = [.. levels.Where(HoldsState).SelectMany(MembersOf)];
@@ -205,7 +205,7 @@ internal sealed class ValueLayout
             return true;
         }
 
-        return MemberMarks.IsWithheld(member.Info) || Type.GetMethod($"ShouldSerialize{member.Info.Name}", []) is not null;
+        return SerializerAttributes.IsWithheld(member.Info) || Type.GetMethod($"ShouldSerialize{member.Info.Name}", []) is not null;
     }
 
     /// <summary>Native AOT shows few fields, but it shows the properties that a contract names.</summary>

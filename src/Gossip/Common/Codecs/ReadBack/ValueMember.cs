@@ -24,7 +24,7 @@ internal sealed class ValueMember
         Info = FindInfo();
         HasId = FindId();
         IsExcluded = FindExclusion();
-        HasConverter = (MemberMarks.JsonConverter(Info) ?? MemberMarks.OtherConverter(Info)) is not null;
+        HasConverter = (SerializerAttributes.JsonConverter(Info) ?? SerializerAttributes.OtherConverter(Info)) is not null;
         IsDirect = !IsHidden && (Info is not PropertyInfo shown || IsAutomatic(shown));
     }
 
@@ -40,7 +40,7 @@ internal sealed class ValueMember
     /// <summary>Whether it is neither a public field, nor behind a public property that can restore it.</summary>
     public bool IsHidden { get; }
 
-    /// <inheritdoc cref="MemberMarks.IsExcluded"/>
+    /// <inheritdoc cref="SerializerAttributes.IsExcluded"/>
     public bool IsExcluded { get; }
 
     /// <summary>Whether Orleans' serializer writes it.</summary>
@@ -60,7 +60,7 @@ internal sealed class ValueMember
         .Where(static property => property.GetMethod?.IsPublic == true && ValueLayout.IsCollectionType(property.PropertyType))
         .Any(property => property == Property || FieldAccessors.Returns(property.GetMethod!, Field!));
 
-    public bool IsNonSerialized => MemberMarks.Has(Field, "System.NonSerializedAttribute");
+    public bool IsNonSerialized => SerializerAttributes.Has(Field, "System.NonSerializedAttribute");
 
     public bool IsState => !IsExcluded && !BelongsToProcess(Type);
 
@@ -95,7 +95,7 @@ internal sealed class ValueMember
     /// <summary>Orleans numbers the parameters of a record, and all public properties if an option says so.</summary>
     private static bool IsNumberedByOrleans(PropertyInfo? property)
     {
-        if (MemberMarks.Find(property?.DeclaringType, "Orleans.GenerateSerializerAttribute") is not { } options)
+        if (SerializerAttributes.Find(property?.DeclaringType, "Orleans.GenerateSerializerAttribute") is not { } options)
         {
             return false;
         }
@@ -122,7 +122,7 @@ internal sealed class ValueMember
 
     private bool FindId()
     {
-        if (MemberMarks.Has(Field, Id) || MemberMarks.Has(Property, Id))
+        if (SerializerAttributes.Has(Field, Id) || SerializerAttributes.Has(Property, Id))
         {
             return true;
         }
@@ -132,7 +132,7 @@ internal sealed class ValueMember
 
     private bool FindExclusion()
     {
-        if (MemberMarks.IsExcluded(Field) || MemberMarks.IsExcluded(Property))
+        if (SerializerAttributes.IsExcluded(Field) || SerializerAttributes.IsExcluded(Property))
         {
             return true;
         }

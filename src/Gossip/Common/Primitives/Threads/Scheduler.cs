@@ -8,7 +8,7 @@ internal sealed class Scheduler
 {
     private Scheduler(TimeProvider time) => Time = time;
 
-    public static Scheduler OwnThreads { get; } = new(new WatcherTime());
+    public static Scheduler OwnThreads { get; } = new(new EventLoopTime());
 
     /// <summary>The clock, for creating timers.</summary>
     public TimeProvider Time { get; }
@@ -16,7 +16,7 @@ internal sealed class Scheduler
     /// <summary>The guard of the node that this scheduler works for, or null.</summary>
     public BackgroundGuard? Guard => (Time as GuardedTime)?.Guard;
 
-    private bool HasOwnThreads => GuardedTime.Unwrap(Time) is WatcherTime;
+    private bool HasOwnThreads => GuardedTime.Unwrap(Time) is EventLoopTime;
 
     public static Scheduler For(TimeProvider time) => time switch
     {
@@ -33,7 +33,7 @@ internal sealed class Scheduler
         {
             ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
         }
-        else if (!PoolOffer.TryMake(item))
+        else if (!FallbackWorkItem.TryMake(item))
         {
             Workers.Queue(item);
         }

@@ -5,7 +5,7 @@ using Gossip.Wire;
 namespace Gossip.ByteStreams;
 
 /// <summary>The answer to a request to open a stream. The numeric values are part of the wire format.</summary>
-internal enum StreamVerdict
+internal enum StreamOpenResult
 {
     Accepted = 1,
     NoHandler = 2,
@@ -21,7 +21,7 @@ internal readonly ref partial struct StreamAnswer
     public DeliveryAddress Address { get; init; }
 
     [Field(4)]
-    public StreamVerdict Verdict { get; init; }
+    public StreamOpenResult Verdict { get; init; }
 
     /// <summary>The initial flow-control credit: the number of bytes that the opening side may send before it is granted more.</summary>
     [Field(5)]
@@ -32,7 +32,7 @@ internal readonly ref partial struct StreamAnswer
     [Field(6, IsOptional = true, Max = MessageLimits.MaxErrorBytes, SkipsOtherTypes = true)]
     private ReadOnlySpan<byte> ReasonBytes { get; init; }
 
-    public static void Write(ref WireWriter writer, in DeliveryAddress address, StreamVerdict verdict, int window, string? reason) =>
+    public static void Write(ref WireWriter writer, in DeliveryAddress address, StreamOpenResult verdict, int window, string? reason) =>
         Write(ref writer, new() { Address = address, Verdict = verdict, Window = window, ReasonBytes = System.Text.Encoding.UTF8.GetBytes(reason ?? "") });
 
     private bool IsWellFormed() => Address.Sequence != 0 && Enum.IsDefined(Verdict);

@@ -31,7 +31,7 @@ internal static class StreamPacket
     }
 
     public static int WriteAnswer(
-        Span<byte> packet, in PacketHeader header, in DeliveryAddress address, StreamVerdict verdict, int window = 0, string? reason = null)
+        Span<byte> packet, in PacketHeader header, in DeliveryAddress address, StreamOpenResult verdict, int window = 0, string? reason = null)
     {
         header.Write(packet);
         var writer = new WireWriter(packet[PacketHeader.Size..]);

@@ -4,14 +4,14 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>Queues received messages as <see cref="FlowRule"/> allows, and runs their handlers on the thread pool. Thread-safe.</summary>
-/// <remarks>A message waits in <see cref="HandlerTurns"/>, and then runs in a <see cref="HandlerSlot"/>. <see cref="LoadCounter"/> counts both.</remarks>
+/// <remarks>A message waits in <see cref="HandlerScheduler"/>, and then runs in a <see cref="HandlerSlot"/>. <see cref="LoadCounter"/> counts both.</remarks>
 internal sealed class HandlerDispatcher
 {
     private readonly Lock _gate = new();
     private readonly FlowLimits _limits;
     private readonly LoadCounter _counter;
     private readonly Load _load;
-    private readonly HandlerTurns _turns;
+    private readonly HandlerScheduler _turns;
     private readonly SlotPool _slots;
     private readonly WorkChain _chain; // gives threads to the slots that have got a message
     private readonly HashSet<HandlerSlot> _excluded = []; // slots that WhenIdle ignores, because their handlers are awaiting WhenIdle
@@ -23,7 +23,7 @@ internal sealed class HandlerDispatcher
         _limits = limits;
         _counter = new LoadCounter(limits);
         _load = _counter.Node;
-        _turns = new HandlerTurns(limits, _load);
+        _turns = new HandlerScheduler(limits, _load);
         _slots = new SlotPool(this, run);
         _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { WatchdogDelay = BlockingCheck.DelayAt };
     }

@@ -60,7 +60,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     public ReadyMessages Ready { get; } = new();
 
     /// <summary>Null unless the node <see cref="FlowLimits.UsesMargins"/>.</summary>
-    public TimeMargin? Margin { get; set; }
+    public DeadlineMargin? Margin { get; set; }
 
     /// <summary>
     /// Whether the handler <see cref="OnlyForwards"/>, to a client that lets messages wait. The client's handlers then set the limits. One more here would

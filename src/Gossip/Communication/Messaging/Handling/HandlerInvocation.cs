@@ -15,7 +15,7 @@ internal sealed class HandlerInvocation(
     PartSender parts,
     SizeLimit maxReply,
     CancellationTokenSource stopped,
-    LateRefusals lateRefusals,
+    DeadlineRefusals deadlineRefusals,
     MessagingCounters counters,
     MessagingInstruments instruments)
 {
@@ -63,7 +63,7 @@ internal sealed class HandlerInvocation(
             var now = arrival.Answers is null ? arrival.Arrived : host.TimeProvider.GetInstant();
             if (stopped.IsCancellationRequested || message.IsTooLate(now))
             {
-                Finish(message, stopped.IsCancellationRequested ? Answer.Refused(Refusal.Stopping) : lateRefusals.Refuse(message, now));
+                Finish(message, stopped.IsCancellationRequested ? Answer.Refused(Refusal.Stopping) : deadlineRefusals.Refuse(message, now));
                 return default;
             }
 
@@ -80,7 +80,7 @@ internal sealed class HandlerInvocation(
 
             var token = arrival.Cancellation?.Token ?? stopped.Token;
             var measurement = series?.Begin(context.Size, now) ?? default;
-            var margin = message.Handler.Margin is { } used && TimeMargin.HasWaited(arrival, now) ? used : null;
+            var margin = message.Handler.Margin is { } used && DeadlineMargin.HasWaited(arrival, now) ? used : null;
             var marginAtStart = margin?.For(arrival) ?? TimeSpan.Zero;
             var running = (IsObserved || MayContinueTrace(context)) && context.Type >= MessageTypeNumber.FirstLibrary
                 ? new ValueTask(RunObservedAsync(message, measurement, token))
@@ -140,7 +140,7 @@ internal sealed class HandlerInvocation(
     }
 
     /// <summary>Answers a message that <see cref="InboundMessage.IsTooLate"/> before its turn.</summary>
-    public void RefuseLate(in InboundMessage message, Instant now) => Finish(message, lateRefusals.Refuse(message, now));
+    public void RefuseLate(in InboundMessage message, Instant now) => Finish(message, deadlineRefusals.Refuse(message, now));
 
     /// <inheritdoc cref="Finish(NodeInstance, ulong, in Arrival, in Answer)"/>
     public void Finish(in InboundMessage message, in Answer answer) => Finish(message.Context.Sender, message.Context.Id, message.Arrival, answer);
@@ -184,7 +184,7 @@ internal sealed class HandlerInvocation(
     /// <summary>Gets the node that an answer goes to. For a request that a member has forwarded to this client, that is the member.</summary>
     private static NodeInstance AnswerTarget(NodeInstance sender, AnswerPath? answers) => answers is LanePeer lane ? lane.Instance : sender;
 
-    private async ValueTask ReportEndAsync(ValueTask running, TimeMargin margin, Arrival arrival, Instant began, TimeSpan marginAtStart)
+    private async ValueTask ReportEndAsync(ValueTask running, DeadlineMargin margin, Arrival arrival, Instant began, TimeSpan marginAtStart)
     {
         await running.ConfigureAwait(false);
         margin.OnEnded(arrival, began, marginAtStart, host.TimeProvider.GetInstant());
@@ -296,7 +296,7 @@ internal sealed class HandlerInvocation(
         try
         {
             var answer = await AwaitAnswerAsync(message.Handler, message.Context, message.Answers, running, activity, token).ConfigureAwait(false);
-            var needsParts = PartSender.IsLarge(answer.Reply) && message.Answers is not OwnAnswer;
+            var needsParts = PartSender.IsLarge(answer.Reply) && message.Answers is not LocalAnswerPath;
             Finish(message, needsParts ? await SendReplyPartsAsync(message, answer, token).ConfigureAwait(false) : answer);
             EndMeasurement(measurement, answer.Outcome);
         }
@@ -337,7 +337,7 @@ internal sealed class HandlerInvocation(
         }
     }
 
-    private static MessagePayload ForRequester(AnswerPath? answers, in MessagePayload reply) => answers is OwnAnswer ? reply : BundleFormat.Close(reply);
+    private static MessagePayload ForRequester(AnswerPath? answers, in MessagePayload reply) => answers is LocalAnswerPath ? reply : BundleFormat.Close(reply);
 
     private Answer CreateHandledAnswer(MessageContext context, AnswerPath? answers, in MessagePayload reply)
     {
@@ -347,7 +347,7 @@ internal sealed class HandlerInvocation(
             return new(SendOutcome.Handled);
         }
 
-        if (answers is OwnAnswer || !compression.ShouldCompress(reply))
+        if (answers is LocalAnswerPath || !compression.ShouldCompress(reply))
         {
             return new(SendOutcome.Handled, Reply: reply);
         }

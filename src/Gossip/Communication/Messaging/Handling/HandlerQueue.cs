@@ -77,7 +77,7 @@ internal sealed class HandlerQueue(
             arrival = arrival with { Answers = new CombinedAnswer(answers, handlers.Length, noun, hasGroups, counters) };
         }
 
-        var place = new SharedPlace(slowest.Load, handlers.Length);
+        var place = new SharedQueueSlot(slowest.Load, handlers.Length);
         foreach (var handler in handlers)
         {
             var copy = new InboundMessage(handler, context.Topic is null ? context.As(handler.Type) : context, arrival) { Shared = place };

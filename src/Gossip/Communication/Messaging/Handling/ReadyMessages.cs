@@ -22,7 +22,7 @@ internal sealed class ReadyMessages
 
     public int Count { get; private set; }
 
-    /// <summary>Whether <see cref="HandlerTurns"/> lists the handler among those that wait for a slot.</summary>
+    /// <summary>Whether <see cref="HandlerScheduler"/> lists the handler among those that wait for a slot.</summary>
     public bool IsListed { get; set; }
 
     public void Add(in InboundMessage message, int hops, int limit)

@@ -13,9 +13,9 @@ internal sealed class MessageHostLink
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(2);
 
     private readonly INodeContext _node;
-    private readonly SiloRoster _roster;
+    private readonly SiloDirectory _roster;
     private readonly SiloSignals _signals;
-    private readonly SilenceRequests _silences;
+    private readonly SilentSiloRequests _silences;
     private readonly Func<CancellationToken, Task>? _beforeServing;
     private TaskCompletionSource _deathNotice = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -29,7 +29,7 @@ internal sealed class MessageHostLink
         var notices = new SiloNotices(node, _roster, subscriptions, requests.SendAsync);
         requests.Serve(notices);
         _signals = new SiloSignals(node, notices);
-        _silences = new SilenceRequests(messaging);
+        _silences = new SilentSiloRequests(messaging);
         _silences.Serve();
     }
 
@@ -40,7 +40,7 @@ internal sealed class MessageHostLink
     public IEnumerable<ClusterMember> LatestMembers => _roster.LatestMembers;
 
     /// <inheritdoc cref="RoutingSnapshot.Unfound"/>
-    internal IReadOnlyList<UnfoundSilo> Unfound => _roster.Routing.Unfound;
+    internal IReadOnlyList<UndiscoveredSilo> Unfound => _roster.Routing.Unfound;
 
     /// <summary>Gets all forms of a payload as bytes, so that a grain call can carry them. Null if the payload has only the form that it shows.</summary>
     public static byte[]? Pack(MessagePayload payload) => payload.Bundle is { } bundle ? BundleFormat.Encode(bundle).ToArray() : null;
@@ -91,7 +91,7 @@ internal sealed class MessageHostLink
     /// <inheritdoc cref="SiloGateways.AnnounceAsync"/>
     public Task AnnounceGatewayAsync(IPEndPoint gateway, CancellationToken cancellationToken) => SiloGateways.AnnounceAsync(_node, gateway, cancellationToken);
 
-    /// <inheritdoc cref="SilenceRequests.AskAsync"/>
+    /// <inheritdoc cref="SilentSiloRequests.AskAsync"/>
     public Task<IReadOnlyList<SilentSilo>> FindSilentSilosAsync(CancellationToken cancellationToken) => _silences.AskAsync(cancellationToken);
 
     /// <summary>Sets the node's copy of Orleans' membership.</summary>

@@ -22,7 +22,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     private ulong _lastPosted; // the sequence number of the latest PostedCall
     private string? _noMemoryReason;
 
-    public CallAccounts Accounts { get; } = new(context);
+    public PendingCallQuota Accounts { get; } = new(context);
 
     /// <summary>The outcome of a call that <see cref="Accounts"/> has no room for.</summary>
     public Answer NoMemory => Answer.Refused(_noMemoryReason ??= Refusal.SlowNode(context.Describe(target)));
@@ -251,7 +251,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
             return true;
         }
 
-        call.Charge = size + CallAccounts.Overhead;
+        call.Charge = size + PendingCallQuota.Overhead;
         return Accounts.TryCharge(call.Kind, call.Charge);
     }
 

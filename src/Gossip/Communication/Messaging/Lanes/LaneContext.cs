@@ -25,7 +25,7 @@ internal sealed class LaneContext(FlowLimits limits, MessagingCounters counters)
     /// <summary>Gets the sentence about a node that is a <see cref="Silos.SilentSilo"/>, or null.</summary>
     public Func<NodeInstance, string?> DescribeSilence { get; init; } = static _ => null;
 
-    /// <summary>What is left of <see cref="FlowLimits.PendingBytes"/>. It can be negative: see <see cref="CallAccounts.TryCharge"/>.</summary>
+    /// <summary>What is left of <see cref="FlowLimits.PendingBytes"/>. It can be negative: see <see cref="PendingCallQuota.TryCharge"/>.</summary>
     public long FreeBytes => Volatile.Read(ref _freeBytes);
 
     /// <summary>What is left of <see cref="FlowLimits.ReplyBytesInAll"/>. It can be negative.</summary>

@@ -18,7 +18,7 @@ internal abstract class PendingCall : Expiring
 
     public TimeSpan Timeout { get; set; }
 
-    /// <summary>The kind to which <see cref="CallAccounts"/> charges the call.</summary>
+    /// <summary>The kind to which <see cref="PendingCallQuota"/> charges the call.</summary>
     public CallKind Kind { get; set; }
 
     /// <summary>The bytes that were charged, or 0.</summary>

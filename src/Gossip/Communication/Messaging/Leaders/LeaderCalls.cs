@@ -28,7 +28,7 @@ internal sealed class LeaderCalls(INodeContext node, MessagingService messaging,
             }
         }
 
-        return result ?? _emptyResults.For(search.Wanted, messaging.Silos.Routing);
+        return result ?? _emptyResults.For(search.SelectorDescription, messaging.Silos.Routing);
     }
 
     public async Task<MessagePayload> RequestAsync(
@@ -83,7 +83,7 @@ internal sealed class LeaderCalls(INodeContext node, MessagingService messaging,
         {
             try
             {
-                var to = target.For(leader) is Narrowed narrowed ? calls.ChooseOne(narrowed, type).ToTarget() : leader;
+                var to = target.For(leader) is FilteredTarget narrowed ? calls.ChooseOne(narrowed, type).ToTarget() : leader;
                 var reply = await calls.RequestCoreAsync(to, type, payload, each with { Timeout = search.TimeLeft }, cancellationToken).ConfigureAwait(false);
                 return new GatheredReply<MessagePayload>(search.Leader, reply);
             }
@@ -97,7 +97,8 @@ internal sealed class LeaderCalls(INodeContext node, MessagingService messaging,
             }
         }
 
-        return new GatheredReply<MessagePayload>(search.Leader, failure ?? new MemberUnreachableException(search.Wanted.Explain(messaging.Silos.Routing)));
+        return new GatheredReply<MessagePayload>(
+            search.Leader, failure ?? new MemberUnreachableException(search.SelectorDescription.Explain(messaging.Silos.Routing)));
     }
 
     private static bool MayRepeat(RequestException error, bool isIdempotent, LeaderSearch search) => error switch

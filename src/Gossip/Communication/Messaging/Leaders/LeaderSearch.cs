@@ -9,7 +9,7 @@ internal sealed class LeaderSearch(INodeContext node, MessagingService messaging
 {
     private readonly Instant _deadline = node.TimeProvider.GetInstant() + timeout;
     private LeaderLookup? _tried;
-    private string? _obstacle;
+    private string? _problem;
     private int _lookups;
 
     /// <summary>The node of the latest attempt.</summary>
@@ -22,7 +22,7 @@ internal sealed class LeaderSearch(INodeContext node, MessagingService messaging
     public bool IsFirstAnswer => _lookups == 1;
 
     /// <summary>Says why no node was tried.</summary>
-    public Wanted Wanted => new WantedLeader(election, _obstacle);
+    public SelectorDescription SelectorDescription => new LeaderSelectorDescription(election, _problem);
 
     /// <summary>Waits for a node that is said to lead, and responds. Returns null at the timeout.</summary>
     public async ValueTask<Target?> NextAsync(CancellationToken cancellationToken)
@@ -31,8 +31,8 @@ internal sealed class LeaderSearch(INodeContext node, MessagingService messaging
         {
             _tried = lookup;
             _lookups++;
-            _obstacle = lookup.Leader is { } named ? FindObstacle(named) : lookup.Failure;
-            if (lookup.Leader is { } leader && _obstacle is null)
+            _problem = lookup.Leader is { } named ? Validate(named) : lookup.Failure;
+            if (lookup.Leader is { } leader && _problem is null)
             {
                 Leader = leader;
                 return leader.Id == node.Self.Id ? new Target.SenderItself() : Target.Node(leader.Id);
@@ -43,7 +43,7 @@ internal sealed class LeaderSearch(INodeContext node, MessagingService messaging
     }
 
     /// <summary>A message to a node that may have crashed could not be sent again, so it waits for that node's return or its successor.</summary>
-    private string? FindObstacle(NodeInstance leader)
+    private string? Validate(NodeInstance leader)
     {
         var recipient = Target.Recipient.InView(node.View, leader.Id).ResolveClient(node.Clients);
         return recipient switch

@@ -31,7 +31,7 @@ internal static class FlowDefaults
     }
 
     /// <summary>
-    /// Gets the limits for the library's own requests. They may wait if the application's messages may, but no <see cref="TimeMargin"/> refuses them early.
+    /// Gets the limits for the library's own requests. They may wait if the application's messages may, but no <see cref="DeadlineMargin"/> refuses them early.
     /// </summary>
     public static FlowLimits ForLibrary(FlowLimits application, int concurrency)
     {

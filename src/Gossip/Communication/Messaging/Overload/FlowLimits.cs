@@ -39,7 +39,7 @@ internal sealed record FlowLimits
     /// <summary>The most that the headers and objects of a message count beside its payload.</summary>
     public required long OverheadBytes { get; init; }
 
-    /// <summary>Whether each handler has a <see cref="TimeMargin"/>. Queues that are limited by count are short, and need none.</summary>
+    /// <summary>Whether each handler has a <see cref="DeadlineMargin"/>. Queues that are limited by count are short, and need none.</summary>
     public required bool UsesMargins { get; init; }
 
     /// <summary>The number of calls that one handler runs at once, for each number of <see cref="Arrival.Hops"/>. See <see cref="ReadyMessages"/>.</summary>
@@ -98,7 +98,8 @@ internal sealed record FlowLimits
     public required long ReplyBytesInAll { get; init; }
 
     /// <summary>
-    /// Whether calls with this mode are charged to <see cref="CallAccounts"/>. Calls without a memory limit are not, so they take no memory from other calls.
+    /// Whether calls with this mode are charged to <see cref="PendingCallQuota"/>. Calls without a memory limit are not, so they take no memory from other
+    /// calls.
     /// </summary>
     public bool Bounds(QueueFullMode whenFull) => whenFull != QueueFullMode.Wait || PatientPendingBytes < long.MaxValue;
 }

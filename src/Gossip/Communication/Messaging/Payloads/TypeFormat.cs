@@ -34,8 +34,8 @@ internal abstract class TypeFormat(IMessageCodec? codec)
 /// <remarks>A node with Orleans sends a value as a grain call does, and stores it by name, unless the application has chosen a format.</remarks>
 internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered, JsonTypeInfo<T>? registered, IMessageCodec? codec) : TypeFormat(codec)
 {
-    private FormWriter<T>? _writer;
-    private volatile TypePlan<T>? _plan;
+    private ValueEncoder<T>? _writer;
+    private volatile CodecPlan<T>? _plan;
     private volatile string? _orleansRefusal; // empty if Orleans knows the type
 
     public override Type Type => typeof(T);
@@ -56,11 +56,11 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
     /// <summary>Why Orleans' serializer cannot write the type. Empty if it can, and null if it was not asked.</summary>
     public string? OrleansRefusal => _orleansRefusal;
 
-    public TypePlan<T> Plan => PlanFor(Codec ?? types.DefaultCodec);
+    public CodecPlan<T> Plan => PlanFor(Codec ?? types.DefaultCodec);
 
     /// <summary>Orleans' serializer, if this node may use it for the type.</summary>
     public TypeCheckingCodec? Orleans =>
-        types.Orleans is { } orleans && !Plan.IsAlone && (_orleansRefusal ??= orleans.FindRefusal<T>() ?? "").Length == 0 ? orleans : null;
+        types.Orleans is { } orleans && !Plan.HasExplicitCodec && (_orleansRefusal ??= orleans.FindRefusal<T>() ?? "").Length == 0 ? orleans : null;
 
     public override void Check(IMessageCodec candidate)
     {
@@ -70,7 +70,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
 
         // Orleans' serializer is not asked yet: it may need services that depend on the node.
-        if (PlanFor(candidate) is { Refusal: { } refusal } plan && (plan.IsAlone || types.Orleans is null))
+        if (PlanFor(candidate) is { Refusal: { } refusal } plan && (plan.HasExplicitCodec || types.Orleans is null))
         {
             throw new MessageTypeException(
                 isRegistered ? $"{typeof(T)} cannot be registered with codec '{candidate.Name}'. {refusal.Message}" : refusal.Message, refusal);
@@ -160,8 +160,8 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var plan = Plan is { Contract: null, Refusal: { } refusal } && !isRegistered
             ? throw new PayloadException(refusal.Message, refusal.InnerException)
             : Plan;
-        var options = (use == ValueUse.Stored ? FormOptions.Stored : FormOptions.None) | (
-            use != ValueUse.Sent && types.Orleans is not null ? FormOptions.ForGrainCalls : FormOptions.None);
+        var options = (use == ValueUse.Stored ? EncodingOptions.Stored : EncodingOptions.None) | (
+            use != ValueUse.Sent && types.Orleans is not null ? EncodingOptions.ForGrainCalls : EncodingOptions.None);
         return reader is IContractCodec byName ? byName.Read(payload.Encoded, plan.ContractFor(use), options) : reader.Decode(payload.Encoded, plan.Contract);
     }
 
@@ -170,7 +170,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     private TypeFormat? FindDerived(int name)
     {
-        if (name == 0 || name == MessageTypeNames.NumberOf<T>() || Plan.IsAlone)
+        if (name == 0 || name == MessageTypeNames.NumberOf<T>() || Plan.HasExplicitCodec)
         {
             return null;
         }
@@ -181,7 +181,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         return found is { Codec: null } && found != this && typeof(T).IsAssignableFrom(found.Type) ? found : null;
     }
 
-    private TypePlan<T> PlanFor(IMessageCodec chosen) => _plan is { } plan && plan.Codec == chosen && plan.Generation == HotReload.Generation
+    private CodecPlan<T> PlanFor(IMessageCodec chosen) => _plan is { } plan && plan.Codec == chosen && plan.Generation == HotReload.Generation
         ? plan
         : _plan = new(chosen, isChosen: Codec is not null, FindContract);
 

@@ -39,7 +39,7 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
     public object? Key { get; } = handler.HasGates ? handler.KeyOf(context, boxedSender) : null;
 
     /// <summary>The place in the queue that this message shares with its copies for other handlers, or null.</summary>
-    public SharedPlace? Shared { get; init; }
+    public SharedQueueSlot? Shared { get; init; }
 
     public AnswerPath? Answers => Arrival.Answers;
 
@@ -53,7 +53,7 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
 /// </summary>
 /// <param name="account">The load of the handler against whose share of the queue the message counts.</param>
 /// <param name="copies">The number of handlers that get the message.</param>
-internal sealed class SharedPlace(Load account, int copies)
+internal sealed class SharedQueueSlot(Load account, int copies)
 {
     public Load Account => account;
 

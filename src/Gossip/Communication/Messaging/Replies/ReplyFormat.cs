@@ -23,10 +23,10 @@ internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
     public RequestOptions? Announce(in MessagePayload request, RequestOptions? options)
     {
         var mayNeedOrleans = typeof(T) == typeof(MessageReply) ? types.Orleans is not null : types.IsSentByOrleans<T>();
-        return mayNeedOrleans && !ReplyForm.HasOrleansForm(request) ? ReplyForm.AskForOrleans(options) : options;
+        return mayNeedOrleans && !ReplyFormatSelector.HasOrleansForm(request) ? ReplyFormatSelector.AskForOrleans(options) : options;
     }
 
-    public MessagePayload Encode(T value, MessageContext request) => Encode(value, types.Orleans is null ? ValueUse.Sent : ReplyForm.Of(request));
+    public MessagePayload Encode(T value, MessageContext request) => Encode(value, types.Orleans is null ? ValueUse.Sent : ReplyFormatSelector.Of(request));
 
     /// <summary>Null has no type, and is MessagePack's nil with every codec.</summary>
     public MessagePayload Encode(T value, ValueUse use)

@@ -139,7 +139,7 @@ internal sealed class BestEffortSender(
             return new TargetResult(recipient.Instance, SendOutcome.Refused, Refusal.QueueFull);
         }
 
-        using var hold = new MemoryHold(lanes.Find(recipient), new(type, options.Topic), body.Length, options.WhenFull);
+        using var hold = new MemoryLease(lanes.Find(recipient), new(type, options.Topic), body.Length, options.WhenFull);
         if (hold.Refusal is { } refusal)
         {
             return new TargetResult(recipient.Instance, refusal.Outcome, refusal.Error);

@@ -12,13 +12,13 @@ internal sealed class EmptyResults
     private static readonly ConditionalWeakTable<SendResult, Cause> Causes = [];
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<Wanted, SendResult> _shared = [];
+    private readonly Dictionary<SelectorDescription, SendResult> _shared = [];
     private RoutingSnapshot? _routing;
 
     /// <summary>Names what was wanted and what was there, or returns null if that is not known.</summary>
-    public static string? Explain(SendResult result) => Causes.TryGetValue(result, out var cause) ? cause.Wanted.Explain(cause.Routing) : null;
+    public static string? Explain(SendResult result) => Causes.TryGetValue(result, out var cause) ? cause.SelectorDescription.Explain(cause.Routing) : null;
 
-    public SendResult For(Wanted? wanted, RoutingSnapshot routing)
+    public SendResult For(SelectorDescription? wanted, RoutingSnapshot routing)
     {
         if (wanted is null)
         {
@@ -44,5 +44,5 @@ internal sealed class EmptyResults
         }
     }
 
-    private sealed record Cause(Wanted Wanted, RoutingSnapshot Routing);
+    private sealed record Cause(SelectorDescription SelectorDescription, RoutingSnapshot Routing);
 }

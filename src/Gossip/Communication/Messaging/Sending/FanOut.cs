@@ -28,10 +28,10 @@ internal abstract class FanOut : IChainedWork
     public TargetCall First { get; }
 
     /// <summary>Null unless a handler of this node must answer.</summary>
-    public OwnCall? Own { get; set; }
+    public LocalCall? Own { get; set; }
 
-    /// <inheritdoc cref="ScheduledCallers.OfCaller"/>
-    public ScheduledCallers? Scheduled { get; init; }
+    /// <inheritdoc cref="WriteCoalescer.OfCaller"/>
+    public WriteCoalescer? Scheduled { get; init; }
 
     public void OnCallEnded(Exception? error)
     {

@@ -8,13 +8,13 @@ namespace Gossip.Messaging;
 /// <summary>Sends a message to given nodes with the requested guarantee. <see cref="TargetSender"/> chooses the nodes of a target.</summary>
 internal sealed class MessageSender(
     INodeContext host,
-    SiloRoster silos,
+    SiloDirectory silos,
     LaneTable lanes,
     PayloadCompression compression,
     MessageEncoder encoder,
     RequestSender requests,
     BestEffortSender bestEffort,
-    OwnDelivery own,
+    LocalDelivery own,
     SizeLimit maxMessage)
 {
     public static readonly Func<SendResult, SendResult> Unchanged = static result => result;

@@ -109,7 +109,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
             throw new MemberUnreachableException($"No other member matches the target of the request: {SendResult.OnlySender}.");
         }
 
-        var cause = target.Wanted?.Explain(_sender.RoutingFor(type)) ?? "Check the members' tags and states.";
+        var cause = target.SelectorDescription?.Explain(_sender.RoutingFor(type)) ?? "Check the members' tags and states.";
         throw new MemberUnreachableException($"No other member matches the target of the request. {cause}");
     }
 

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 
 /// <summary>Sends a request to one node. The parts of all large payloads are such requests.</summary>
 internal sealed class RequestSender(
-    INodeContext host, SiloRoster silos, LaneTable lanes, MessageEncoder encoder, OwnDelivery own, SizeLimit maxMessage)
+    INodeContext host, SiloDirectory silos, LaneTable lanes, MessageEncoder encoder, LocalDelivery own, SizeLimit maxMessage)
 {
     /// <summary>A request never waits for one of the <see cref="FlowLimits.PendingCalls"/>.</summary>
     private const QueueFullMode WhenFull = QueueFullMode.Fail;
@@ -129,7 +129,7 @@ internal sealed class RequestSender(
         Target.Recipient to, int type, PartList list, MessagePayload payload, SendOptions options, CancellationToken cancellationToken)
     {
         var timeout = options.Timeout;
-        using var hold = new MemoryHold(lanes.Find(to), new(type), payload.Size + PartSender.BytesInFlight, options.WhenFull);
+        using var hold = new MemoryLease(lanes.Find(to), new(type), payload.Size + PartSender.BytesInFlight, options.WhenFull);
         if (hold.Refusal is { } refusal)
         {
             return (list, timeout, refusal);

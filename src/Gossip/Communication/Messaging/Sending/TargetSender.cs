@@ -8,7 +8,7 @@ namespace Gossip.Messaging;
 /// Checks a message, chooses the nodes of its <see cref="Target"/>, and passes it to the <see cref="MessageSender"/>. For a group, such as a tag, it applies
 /// the <see cref="GroupRule"/> before and after.
 /// </summary>
-internal sealed class TargetSender(INodeContext host, SiloRoster silos, MessageSender sender, BestEffortSender bestEffort, OwnDelivery own)
+internal sealed class TargetSender(INodeContext host, SiloDirectory silos, MessageSender sender, BestEffortSender bestEffort, LocalDelivery own)
 {
     private readonly EmptyResults _emptyResults = new();
 
@@ -43,7 +43,7 @@ internal sealed class TargetSender(INodeContext host, SiloRoster silos, MessageS
 
         if (recipients.IsEmpty)
         {
-            return new(sender.SkipsSender(target, type) ? SendResult.WithoutSender : _emptyResults.For(target.Wanted, sender.RoutingFor(type)));
+            return new(sender.SkipsSender(target, type) ? SendResult.WithoutSender : _emptyResults.For(target.SelectorDescription, sender.RoutingFor(type)));
         }
 
         if (target.IsAll && recipients is not [{ IsLocal: true }])

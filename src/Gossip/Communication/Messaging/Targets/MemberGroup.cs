@@ -52,7 +52,7 @@ internal sealed class GroupWithSender(MemberGroup others) : MemberGroup
 
     internal override bool MayIncludeSender => true;
 
-    internal override Wanted? Wanted => others.Wanted;
+    internal override SelectorDescription? SelectorDescription => others.SelectorDescription;
 
     public override bool Includes(ClusterMember member) => others.Includes(member);
 
@@ -65,14 +65,14 @@ internal sealed class TaggedGroup(string tag) : MemberGroup
 {
     internal override object CacheKey => tag;
 
-    internal override Wanted? Wanted => new WantedTags(tag);
+    internal override SelectorDescription? SelectorDescription => new TagSelectorDescription(tag);
 
     public override bool Includes(ClusterMember member) => member.HasTag(tag);
 }
 
 internal sealed class FilteredGroup(Func<ClusterMember, bool> condition, Func<string>? describeTags = null) : MemberGroup
 {
-    internal override Wanted? Wanted => describeTags is null ? null : new WantedTags(describeTags());
+    internal override SelectorDescription? SelectorDescription => describeTags is null ? null : new TagSelectorDescription(describeTags());
 
     public override bool Includes(ClusterMember member) => condition(member);
 }

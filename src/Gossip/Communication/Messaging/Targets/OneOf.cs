@@ -28,7 +28,7 @@ internal sealed class OneOf : Target
 
     internal override bool MayIncludeSender => _among.MayIncludeSender;
 
-    internal override Wanted? Wanted => _among.Wanted;
+    internal override SelectorDescription? SelectorDescription => _among.SelectorDescription;
 
     /// <summary>A target that has one recipient already leaves nothing to choose.</summary>
     public static Target Create(Target among, Choice choice) => among is OneOf or LeaderTarget ? among : new OneOf(among, choice);

@@ -13,7 +13,7 @@ internal sealed class SiloGroup(string? tag) : MemberGroup
 
     internal override bool MayIncludeSender => true;
 
-    internal override Wanted? Wanted => _tag is null ? null : new WantedTags(_tag, IsForSilos: true);
+    internal override SelectorDescription? SelectorDescription => _tag is null ? null : new TagSelectorDescription(_tag, IsForSilos: true);
 
     private Target StandIns => (_tag is null ? All : Tag(_tag)).IncludingSelf();
 

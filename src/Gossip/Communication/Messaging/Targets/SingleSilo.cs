@@ -30,6 +30,6 @@ internal sealed class SingleSilo(string address) : Target
         }
 
         var isActive = routing.Unfound.Any(silo => silo.Address == _address);
-        return [new Recipient(new UnfoundSilo(_address, isActive))];
+        return [new Recipient(new UndiscoveredSilo(_address, isActive))];
     }
 }

@@ -251,7 +251,7 @@ public abstract class Target
     internal virtual bool IsGroup => false;
 
     /// <summary>What the target selects by, or null if that would not explain an empty result.</summary>
-    internal virtual Wanted? Wanted => null;
+    internal virtual SelectorDescription? SelectorDescription => null;
 
     /// <summary>
     /// Equal for targets that select the same members of a view, because programs create them anew for each message. Null if the view alone does not decide.
@@ -269,12 +269,12 @@ public abstract class Target
         [.. Select(routing).Select(recipient => recipient.ResolveClient(host.Clients))];
 
     /// <summary>Gets the same target without a node.</summary>
-    internal virtual Target Without(NodeId id) => new Remainder(this, id);
+    internal virtual Target Without(NodeId id) => new RemainingTarget(this, id);
 
     /// <summary>Gets the recipients. Except for the owners of a key, they are ordered by node id.</summary>
     internal abstract IEnumerable<Recipient> Select(RoutingSnapshot routing);
 
-    internal virtual Target Narrow(MemberCondition condition) => new Narrowed(this, condition);
+    internal virtual Target Narrow(MemberCondition condition) => new FilteredTarget(this, condition);
 
     private protected virtual Target AddSender() => this;
 
@@ -286,13 +286,13 @@ public abstract class Target
         {
         }
 
-        public Recipient(UnfoundSilo silo)
+        public Recipient(UndiscoveredSilo silo)
             : this(silo.Instance, Member: null) => Unfound = silo;
 
         public RoutingState RoutingState { get; private init; }
 
         /// <summary>The silo that this recipient stands for, if gossip has not found its node.</summary>
-        public UnfoundSilo? Unfound { get; }
+        public UndiscoveredSilo? Unfound { get; }
 
         /// <summary>Null if the recipient is never chosen as any one of a group: it is dead, has left or is no member.</summary>
         public Preference? Preference => Member is { IsPresent: true } ? RoutingState.PreferenceFor(Member) : null;
@@ -351,7 +351,7 @@ public abstract class Target
     {
         internal override bool MayIncludeSender => true;
 
-        internal override Wanted? Wanted => tag is null ? null : new WantedTags(tag);
+        internal override SelectorDescription? SelectorDescription => tag is null ? null : new TagSelectorDescription(tag);
 
         // The owners must be those that the node's own view names.
         internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) =>

@@ -6,7 +6,7 @@ namespace Gossip.Topics;
 
 /// <summary>
 /// Hands the clients of a stopping member over to other members, the successors. First the clients subscribe there, then the publishers stop sending here,
-/// and then this member forwards the rest. So each publication takes at least one of the two paths, and <see cref="ProxyIntake"/> drops second copies.
+/// and then this member forwards the rest. So each publication takes at least one of the two paths, and <see cref="ProxyReceiver"/> drops second copies.
 /// </summary>
 internal sealed class ProxyHandover(INodeContext host, MessagingService messages, ClientProxies proxies, InterestTracker tracker, RouteReaders readers)
 {

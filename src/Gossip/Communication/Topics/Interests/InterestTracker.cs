@@ -12,7 +12,7 @@ namespace Gossip.Topics;
 /// Every member therefore catches up eventually, even if messages are lost.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release. Late calls may still use it.")]
-internal sealed class InterestTracker(INodeContext host, SiloRoster silos, MessageSender sender, CancellationToken stopped)
+internal sealed class InterestTracker(INodeContext host, SiloDirectory silos, MessageSender sender, CancellationToken stopped)
 {
     /// <summary>The key of the system metadata entry in which a node announces the version of its subscriptions.</summary>
     public const string MetadataKey = "topics";

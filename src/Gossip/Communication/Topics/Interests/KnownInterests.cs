@@ -80,7 +80,7 @@ internal sealed class KnownInterests
         }
     }
 
-    private sealed class NodeInterests(KnownInterests owner, NodeInstance instance) : InterestCopy
+    private sealed class NodeInterests(KnownInterests owner, NodeInstance instance) : InterestReplica
     {
         protected override void OnAdding(in Interest interest) => owner.Add(instance, interest);
 

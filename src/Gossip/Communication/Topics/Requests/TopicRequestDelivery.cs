@@ -32,7 +32,7 @@ internal sealed class TopicRequestDelivery
     public async Task<Answer> RequestOwnAsync(Publication request, RequestOptions options, CancellationToken cancellationToken)
     {
         var time = _host.TimeProvider;
-        var answer = new OwnAnswer();
+        var answer = new LocalAnswerPath();
         var cancellation = new CancellationTokenSource(); // not disposed, because the handler may outlive this call
         var arrival = new Arrival(MessageMode.Request, options.Timeout, time.GetInstant(), answer, cancellation)
         {

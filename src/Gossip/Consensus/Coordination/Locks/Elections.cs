@@ -124,7 +124,7 @@ internal sealed class Elections(INodeContext node, LockUsage usage)
     /// <summary>Waits for the lock, and runs the work. Returns true if the work finished on its own, and false if the term ended first.</summary>
     private async Task<bool> LeadOnceAsync(string name, Func<GossipLock, CancellationToken, Task> work, Term term, CancellationToken cancellationToken)
     {
-        var held = (await usage.AcquireAsync(name, LockTerms.Exclusive, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
+        var held = (await usage.AcquireAsync(name, LockSharing.Exclusive, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
         held.Ended.UnsafeRegister(static term => ((Term)term!).End(), term);
         term.Token = held.Token;
         term.IsOver = HasEnded;

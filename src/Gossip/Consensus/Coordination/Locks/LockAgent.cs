@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// Requests and releases the locks of one node (<see cref="LockClaims"/>) under its lease (<see cref="LeaseKeeper"/>). Does no I/O and reads no clock. After
+/// Requests and releases the locks of one node (<see cref="LockClaims"/>) under its lease (<see cref="LeaseRenewer"/>). Does no I/O and reads no clock. After
 /// each call, the owner of this object sends the operations and reports the results that are in the <see cref="LockOutbox"/>.
 /// </summary>
 /// <remarks>
@@ -15,7 +15,7 @@ internal sealed class LockAgent
     private readonly LockOutbox _outbox;
     private readonly LockOperations _operations;
     private readonly LockClaims _claims;
-    private readonly LeaseKeeper _lease;
+    private readonly LeaseRenewer _lease;
     private Instant _heldBackUntil = Instant.Never;
 
     public LockAgent(NodeInstance self, string address, TimeSpan leaseTime, LockOutbox outbox)
@@ -23,7 +23,7 @@ internal sealed class LockAgent
         _outbox = outbox;
         _operations = new LockOperations(outbox);
         _claims = new LockClaims(outbox);
-        _lease = new LeaseKeeper(self, address, leaseTime, _claims, _operations, outbox);
+        _lease = new LeaseRenewer(self, address, leaseTime, _claims, _operations, outbox);
     }
 
     /// <summary>The number of requests that wait for a lock, hold one, or are being released.</summary>
@@ -35,7 +35,7 @@ internal sealed class LockAgent
     /// <summary>Gets for how long no lock may be requested, because a store that the cluster has forgotten may have granted it.</summary>
     public Func<TimeSpan> GetQuarantine { get; init; } = static () => TimeSpan.Zero;
 
-    /// <inheritdoc cref="LeaseKeeper.Validity"/>
+    /// <inheritdoc cref="LeaseRenewer.Validity"/>
     public LeaseValidity? Validity => _lease.Validity;
 
     /// <summary>Requests a lock.</summary>
@@ -45,7 +45,7 @@ internal sealed class LockAgent
     /// <param name="waits">Whether to queue the request if the lock is not free.</param>
     /// <param name="deadline">The deadline for acquiring the lock.</param>
     /// <returns>The number that identifies the request in <see cref="LockOutbox.Updates"/>.</returns>
-    public long Request(in Moment now, string name, LockTerms terms, bool waits, Instant deadline)
+    public long Request(in Moment now, string name, LockSharing terms, bool waits, Instant deadline)
     {
         var request = _claims.Add(name, terms, waits, deadline);
         Update(now);
@@ -110,10 +110,10 @@ internal sealed class LockAgent
         Update(now);
     }
 
-    /// <inheritdoc cref="LeaseKeeper.Close"/>
+    /// <inheritdoc cref="LeaseRenewer.Close"/>
     public void Close(in Moment now) => _lease.Close(now);
 
-    /// <inheritdoc cref="LeaseKeeper.Abandon"/>
+    /// <inheritdoc cref="LeaseRenewer.Abandon"/>
     public void Abandon(in Moment now)
     {
         _lease.Abandon(now);

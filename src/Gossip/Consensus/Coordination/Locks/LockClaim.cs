@@ -3,13 +3,13 @@ using Gossip.Primitives;
 namespace Gossip.Coordination;
 
 /// <summary>Tracks one of this node's lock requests, until the request is refused or its release is committed.</summary>
-internal sealed class LockClaim(long number, string name, LockTerms terms, bool waits, Instant deadline)
+internal sealed class LockClaim(long number, string name, LockSharing terms, bool waits, Instant deadline)
 {
     public long Number { get; } = number;
 
     public string Name { get; } = name;
 
-    public LockTerms Terms { get; } = terms;
+    public LockSharing Terms { get; } = terms;
 
     /// <summary>Whether the request is queued if the lock is not free.</summary>
     public bool Waits { get; } = waits;

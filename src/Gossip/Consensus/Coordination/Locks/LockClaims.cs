@@ -23,7 +23,7 @@ internal sealed class LockClaims(LockOutbox outbox)
     public bool IsHeld(long request) => _claims.TryGetValue(request, out var claim) && claim.Stage == ClaimStage.Held;
 
     /// <summary>Adds a request, and returns its number.</summary>
-    public long Add(string name, LockTerms terms, bool waits, Instant deadline)
+    public long Add(string name, LockSharing terms, bool waits, Instant deadline)
     {
         _lastNumber++;
         var claim = new LockClaim(_lastNumber, name, terms, waits, deadline);
@@ -94,7 +94,7 @@ internal sealed class LockClaims(LockOutbox outbox)
     {
         if (!_claims.TryGetValue(request, out var claim))
         {
-            claim = new LockClaim(request, "", LockTerms.Exclusive, waits: false, deadline: Instant.Zero);
+            claim = new LockClaim(request, "", LockSharing.Exclusive, waits: false, deadline: Instant.Zero);
             _claims.Add(request, claim);
             SetStage(claim, ClaimStage.Releasing);
         }

@@ -18,11 +18,11 @@ public sealed record LockOptions
     /// </summary>
     public bool Shared { get; init; }
 
-    internal static Coordination.LockTerms TermsOf(LockOptions? options)
+    internal static Coordination.LockSharing TermsOf(LockOptions? options)
     {
         options ??= new LockOptions();
         return options.Permits is > 0 and <= MaxPermits
-            ? new Coordination.LockTerms(options.Permits, options.Shared)
+            ? new Coordination.LockSharing(options.Permits, options.Shared)
             : throw new CoordinationLimitException("LockOptions.Permits", options.Permits, MaxPermits, "The minimum is 1. Use a number from 1 to the limit.");
     }
 }

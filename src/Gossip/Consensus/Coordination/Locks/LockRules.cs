@@ -121,7 +121,7 @@ internal static class LockRules
     }
 
     /// <summary>Whether a new request cannot be granted at once. It never overtakes a waiting request, so readers do not starve a writer.</summary>
-    private static bool MustWait(CoordinationState state, LockState? existing, LockTerms terms)
+    private static bool MustWait(CoordinationState state, LockState? existing, LockSharing terms)
     {
         if (state.Locks.IsPaused)
         {

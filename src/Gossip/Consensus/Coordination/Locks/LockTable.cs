@@ -66,7 +66,7 @@ internal sealed record LockTable
     };
 
     /// <summary>Adds a request to a lock's queue, and grants it immediately if possible.</summary>
-    public LockTable Add(string name, LockTerms terms, LockRequest request, ref long version)
+    public LockTable Add(string name, LockSharing terms, LockRequest request, ref long version)
     {
         version++;
         var position = version;

@@ -28,7 +28,7 @@ internal sealed class LockUsage
             "Total time that this node waited for the locks it acquired.", () => [(TimeSpan.FromTicks(_waitedTicks.Value).TotalSeconds, [])]);
     }
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockSharing terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var stopwatch = ValueStopwatch.StartNew(TimeProvider.System);
         _waiting.Add();

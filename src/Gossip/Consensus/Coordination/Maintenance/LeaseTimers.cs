@@ -6,7 +6,7 @@ namespace Gossip.Coordination;
 /// <summary>The coordinator's timers for the expiry of leases, and for the end of a successor's <see cref="CoordinationState.Pause"/>. Pure.</summary>
 /// <remarks>
 /// A lease always expires for its holder first. The holder measures the lease from when it sent its last confirmed renewal. The coordinator measures it from
-/// when the last renewal arrived, which is later. A new coordinator continues the timers in the <see cref="TimersNote"/> of the latest round, which covers
+/// when the last renewal arrived, which is later. A new coordinator continues the timers in the <see cref="TimerSnapshot"/> of the latest round, which covers
 /// all confirmed renewals. It restarts all other timers. That is safe too, because a majority accepted each confirmed renewal before promising the new ballot.
 /// </remarks>
 internal sealed class LeaseTimers
@@ -52,7 +52,7 @@ internal sealed class LeaseTimers
     }
 
     /// <summary>Continues the timers of the previous coordinator.</summary>
-    public void ContinueFrom(TimersNote note, TimeSpan age)
+    public void ContinueFrom(TimerSnapshot note, TimeSpan age)
     {
         var notedAt = _runningTime - TimeSpan.Min(age, LongestGap);
         _pausedSince = notedAt - note.Paused;
@@ -62,7 +62,7 @@ internal sealed class LeaseTimers
         }
     }
 
-    /// <summary>Gets the <see cref="TimersNote.Silences"/> for the next coordinator.</summary>
+    /// <summary>Gets the <see cref="TimerSnapshot.Silences"/> for the next coordinator.</summary>
     public ImmutableArray<(long Lease, TimeSpan Silence)> ListSilences() =>
         [.. _notedLeases.Select(lease => (lease, _runningTime - _renewedAt[lease]))];
 

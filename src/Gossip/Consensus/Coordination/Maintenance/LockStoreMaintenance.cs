@@ -53,14 +53,14 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor) : IRegisterMaint
 
     public Instant NextDeadline => _isIdle ? _notifier.NextDeadline : Instant.Min(_leases.NextDeadline, _notifier.NextDeadline);
 
-    public void OnBecameCoordinator(Instant now, RoundNote? note)
+    public void OnBecameCoordinator(Instant now, RoundMetadata? note)
     {
         _isIdle = false;
         _notifier.Reset();
         _leases.Restart(now);
         _clock.Set(now, TimeSpan.Zero);
         _mayFollowOutage = note is null;
-        if (note is { Age.Ticks: <= TimersNote.MaxTicks } && TimersNote.Read(note.Body.Span) is { } timers)
+        if (note is { Age.Ticks: <= TimerSnapshot.MaxTicks } && TimerSnapshot.Read(note.Body.Span) is { } timers)
         {
             _leases.ContinueFrom(timers, note.Age);
             _clock.Set(now, timers.Clock + note.Age);
@@ -77,7 +77,7 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor) : IRegisterMaint
         }
 
         var paused = _isPaused ? _leases.PauseElapsed : TimeSpan.Zero;
-        return new TimersNote(_clock.Read(now), paused, _leases.ListSilences()).Encode();
+        return new TimerSnapshot(_clock.Read(now), paused, _leases.ListSilences()).Encode();
     }
 
     public void OnTick(Instant now)

@@ -40,7 +40,7 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
     public async Task<long> AppendAsync(AppendToQueues append, CancellationToken cancellationToken)
     {
         var result = await TryAppendAsync(append, cancellationToken).ConfigureAwait(false);
-        return result.Outcome == CoordinationOutcome.Done ? result.Version : throw StoreGrowth.CreateError(result.Share!);
+        return result.Outcome == CoordinationOutcome.Done ? result.Version : throw StoreUpgrader.CreateError(result.Share!);
     }
 
     /// <summary>Appends all values, or none if the queues are full. The result then has their <see cref="CoordinationResult.Share"/>.</summary>

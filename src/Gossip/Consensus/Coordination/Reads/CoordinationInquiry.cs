@@ -10,7 +10,9 @@ namespace Gossip.Coordination;
 internal readonly partial record struct CoordinationInquiry(
     [Field(1)] ReadQuestion? Page, [Field(2, MaxCount = CoordinationInquiry.MaxWatched)] ImmutableArray<WatchedName> Watched)
 {
-    /// <summary>The greatest number of names, and the greatest size of the message. A node that watches more announces a <see cref="WatchCover"/>.</summary>
+    /// <summary>
+    /// The greatest number of names, and the greatest size of the message. A node that watches more announces a <see cref="WatchPrefixSet"/>.
+    /// </summary>
     public const int MaxWatched = 256;
 
     /// <inheritdoc cref="MaxWatched"/>

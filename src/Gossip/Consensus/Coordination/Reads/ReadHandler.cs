@@ -5,7 +5,7 @@ namespace Gossip.Coordination;
 
 /// <summary>Answers the reads of other nodes, and keeps the states whose further pages they may ask for. Pure (no I/O or clocks).</summary>
 /// <remarks>States share what has not changed. So a snapshot costs only the entries that were replaced since, which <see cref="MaxTurnover"/> bounds.</remarks>
-internal sealed class ReadHandler : IAnswerer
+internal sealed class ReadHandler : IReadQueryHandler
 {
     /// <summary>The greatest number of snapshots. Each silo of a large cluster may list the reminders at the same time.</summary>
     public const int MaxSnapshots = 256;

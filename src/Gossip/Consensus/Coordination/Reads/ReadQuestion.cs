@@ -10,7 +10,7 @@ namespace Gossip.Coordination;
 /// <param name="Key">The key, the name of the lock, or the prefix of either.</param>
 [WireMessage(RefusesUnknown = true)]
 internal sealed partial record ReadQuestion(
-    [Field(1, Max = (long)ReadKind.Summary)] ReadKind Kind, [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes + 1)] string Key = "") : IQuestion
+    [Field(1, Max = (long)ReadKind.Summary)] ReadKind Kind, [Field(2, MaxBytes = CoordinationLimits.MaxNameBytes + 1)] string Key = "") : IReadQuery
 {
     /// <summary>The size at which a page is complete. Encoding it takes a few milliseconds, so it barely delays voting.</summary>
     public const int PageBytes = 256 * 1024;

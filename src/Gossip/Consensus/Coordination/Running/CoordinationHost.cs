@@ -20,14 +20,14 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     private readonly Task _cleanupTask;
     private HistoryId _register;
 
-    public CoordinationHost(INodeContext node, AgreementSetup setup, IAcceptorStorage storage, TableOptions options, RegisterMetrics metrics)
+    public CoordinationHost(INodeContext node, PaxosSetup setup, IAcceptorStorage storage, TableOptions options, RegisterMetrics metrics)
     {
         _time = node.TimeProvider;
         _operationTimeout = options.OperationTimeout;
         _maintenance = new LockStoreMaintenance(GetFloor);
         _readHandler = new ReadHandler { StartedAt = _maintenance.StartedAt };
         var lockStoreSetup = setup with { Maintenance = _maintenance, Answerer = _readHandler };
-        Agreement = new AgreementHost(node, NodeCoordination.Role, lockStoreSetup, storage, metrics, this);
+        Agreement = new RegisterHost(node, NodeCoordination.Role, lockStoreSetup, storage, metrics, this);
         Reads = new NodeReads(node, Agreement, _operationTimeout, _maintenance.StartedAt);
         Locks = new NodeLocks(node, Agreement, options, Encode, _versions);
         Watches = new NodeWatches(Agreement, Reads, Locks, _versions);
@@ -36,7 +36,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
         Agreement.Start();
     }
 
-    public AgreementHost Agreement { get; }
+    public RegisterHost Agreement { get; }
 
     public NodeLocks Locks { get; }
 
@@ -84,7 +84,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
         }
     }
 
-    byte[]? IRegisterExtension.OnInquiry(AgreementEngine engine, Instant now, NodeInstance from, ReadOnlySpan<byte> body)
+    byte[]? IRegisterExtension.OnInquiry(PaxosEngine engine, Instant now, NodeInstance from, ReadOnlySpan<byte> body)
     {
         if (body.Length > CoordinationInquiry.MaxBytes || !CoordinationInquiry.TryRead(body, out var inquiry))
         {

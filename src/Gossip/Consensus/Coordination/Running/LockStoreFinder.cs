@@ -85,7 +85,7 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     /// Chooses the first voters: those of the table. If one of them is known to lack support for the register, or too few of them serve, the choice is among
     /// the members that support it.
     /// </summary>
-    private ImmutableArray<AcceptorId>? ChooseVoters(AgreementEngine engine, Instant now)
+    private ImmutableArray<AcceptorId>? ChooseVoters(PaxosEngine engine, Instant now)
     {
         var self = table.Agreement.Setup;
         if (engine.Configuration is { } current && HasServingMajority(current))

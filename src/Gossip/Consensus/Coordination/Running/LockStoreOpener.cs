@@ -23,7 +23,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
     private ClusterView? _checkedView;
     private bool _hasHadMajority;
 
-    /// <summary>Null unless the node waits for <see cref="ReturningStore.IsConfirmed"/>.</summary>
+    /// <summary>Null unless the node waits for <see cref="StoreRejoinRule.IsConfirmed"/>.</summary>
     private volatile TaskCompletionSource? _confirmation;
 
     /// <param name="node">The node.</param>
@@ -136,7 +136,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         }
     }
 
-    private void ReportFirstMajority(AgreementEngine engine)
+    private void ReportFirstMajority(PaxosEngine engine)
     {
         if (!_hasHadMajority && engine.IsQuorate)
         {
@@ -145,9 +145,9 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         }
     }
 
-    private void CheckConfirmation(AgreementEngine engine)
+    private void CheckConfirmation(PaxosEngine engine)
     {
-        if (_confirmation is { } waiting && ReturningStore.IsConfirmed(engine.HistoryId, _table.Agreement.Voters!, _node.Self.Id, engine.Peers))
+        if (_confirmation is { } waiting && StoreRejoinRule.IsConfirmed(engine.HistoryId, _table.Agreement.Voters!, _node.Self.Id, engine.Peers))
         {
             _confirmation = null;
             waiting.SetResult();
@@ -155,7 +155,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
     }
 
     /// <summary>A node that may vote needs no such check, because it keeps the store known, so that only a successor can replace it.</summary>
-    private void EndForgottenLocks(AgreementEngine engine, ClusterView view, CoordinationHost host)
+    private void EndForgottenLocks(PaxosEngine engine, ClusterView view, CoordinationHost host)
     {
         if (_settings.OffersVote || ReferenceEquals(view, _checkedView))
         {
@@ -163,7 +163,7 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         }
 
         _checkedView = view;
-        if (engine.Configuration is { } voters && ForgottenStore.IsShown(engine.HistoryId, voters, engine.Peers))
+        if (engine.Configuration is { } voters && StoreLossDetector.IsShown(engine.HistoryId, voters, engine.Peers))
         {
             host.Locks.GiveUpLocks();
         }

@@ -71,7 +71,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
         {
             host.Agreement.OnPacket(header, packet, connection);
         }
-        else if (AgreementPacket.KindOf(packet) >= Role.FirstMessageKind)
+        else if (PaxosPacket.KindOf(packet) >= Role.FirstMessageKind)
         {
             StartSearch();
         }
@@ -160,7 +160,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
             {
                 if (e.Message != _openError?.Message)
                 {
-                    AgreementLog.CoordinationNotOpened(node.Logger, e);
+                    PaxosLog.CoordinationNotOpened(node.Logger, e);
                 }
 
                 _openError = e;
@@ -197,7 +197,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
             }
             catch (GossipException e) when (!IsStopping)
             {
-                AgreementLog.CoordinationNotOpened(node.Logger, e);
+                PaxosLog.CoordinationNotOpened(node.Logger, e);
             }
 
             await _scheduler.DelayAsync(RetryPause, node.Stopped).ConfigureAwait(false);

@@ -22,8 +22,8 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly Scheduler _scheduler = Scheduler.For(node.TimeProvider);
-    private readonly LossGuard? _lossGuard = acceptsLoss ? null : new(node);
-    private readonly StoreGrowth _growth = new(node);
+    private readonly DurabilityGuard? _durabilityGuard = acceptsLoss ? null : new(node);
+    private readonly StoreUpgrader _growth = new(node);
 
     public static RegisterRole Role { get; } = new(
         "store",
@@ -45,7 +45,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
     /// <inheritdoc cref="LockStoreOpener.IsKnown"/>
     public bool IsKnown => opener.IsKnown;
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockSharing terms, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var hasMadeRoom = false;
         while (true)
@@ -73,9 +73,9 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
     public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
     {
         var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
-        if (_lossGuard is not null)
+        if (_durabilityGuard is not null)
         {
-            await _lossGuard.CheckAsync(host, write, cancellationToken).ConfigureAwait(false);
+            await _durabilityGuard.CheckAsync(host, write, cancellationToken).ConfigureAwait(false);
         }
 
         if (write.FindLargeValue() is not null || write.HasTimeToLive) // only a large store counts the time of an outage
@@ -96,7 +96,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
     public async ValueTask<CoordinationResult> AppendAsync(AppendToQueues append, CancellationToken cancellationToken)
     {
         var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
-        _lossGuard?.CheckQueues(host);
+        _durabilityGuard?.CheckQueues(host);
         await _growth.EnlargeAsync(host, cancellationToken).ConfigureAwait(false);
         return await host.WriteAsync(append, cancellationToken).ConfigureAwait(false);
     }

@@ -17,8 +17,8 @@ internal sealed class NodeLocks : IAsyncDisposable
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly INodeContext _node;
-    private readonly AgreementHost _register;
-    private readonly AgreementPump _pump;
+    private readonly RegisterHost _register;
+    private readonly PaxosPump _pump;
     private readonly Func<CoordinationChange, byte[]> _encode;
     private readonly Feed<long> _versions;
     private readonly TimeSpan _operationTimeout;
@@ -44,7 +44,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// <param name="options">The lease time, and the timeout of a call to the register.</param>
     /// <param name="encode">Encodes an operation.</param>
     /// <param name="versions">Gets the lock store's version from each result.</param>
-    public NodeLocks(INodeContext node, AgreementHost register, TableOptions options, Func<CoordinationChange, byte[]> encode, Feed<long> versions)
+    public NodeLocks(INodeContext node, RegisterHost register, TableOptions options, Func<CoordinationChange, byte[]> encode, Feed<long> versions)
     {
         _node = node;
         _register = register;
@@ -71,7 +71,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     public bool IsLeaseValid(int epoch) =>
         _agent.Validity is { } lease && lease.LeaseEpoch == epoch && lease.GetRemaining(_pump.Clock.Now) > TimeSpan.Zero;
 
-    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockTerms terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
+    public async ValueTask<IHeldLock?> AcquireAsync(string name, LockSharing terms, TimeSpan acquireTimeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var pending = new HeldLock(this, name, _scheduler);
@@ -98,7 +98,7 @@ internal sealed class NodeLocks : IAsyncDisposable
                 { Outcome: CoordinationOutcome.Refused } => null,
                 { Outcome: CoordinationOutcome.PermitsMismatch } => throw new LockTermsException(name, terms.Permits, (int)answer.Number),
                 { Outcome: CoordinationOutcome.Full } =>
-                    throw StoreGrowth.CreateError(new ShareResult(ShareKind.Locks, int.CreateSaturating(answer.Number), CoordinationLimits.MaxBytes)),
+                    throw StoreUpgrader.CreateError(new ShareResult(ShareKind.Locks, int.CreateSaturating(answer.Number), CoordinationLimits.MaxBytes)),
                 _ => throw new CoordinationUnavailableException(
                     $"The voters do not support this kind of request for the lock '{name}'. "
                     + "Upgrade all nodes to the library version that this node runs.", mayHaveHappened: false),

@@ -7,7 +7,7 @@ using Gossip.Runtime;
 namespace Gossip.Coordination;
 
 /// <summary>Runs the reads of one node. A first page needs a majority of the voters, and a further page only the node that answered the first.</summary>
-internal sealed class NodeReads(INodeContext node, AgreementHost register, TimeSpan timeout, long startedAt) : ICoordinationReader
+internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSpan timeout, long startedAt) : ICoordinationReader
 {
     /// <summary>The time after which the request for a page is first repeated. It doubles each time.</summary>
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);

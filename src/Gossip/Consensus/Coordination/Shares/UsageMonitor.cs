@@ -7,21 +7,21 @@ namespace Gossip.Coordination;
 /// <summary>Knows how full the lock store is, and which nodes keep it small. A voter reads that from its own copy, and tells the others. Thread-safe.</summary>
 /// <param name="node">The node.</param>
 /// <param name="getRegister">Gets the lock store, or null while this node has not opened it.</param>
-internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRegister)
+internal sealed class UsageMonitor(INodeContext node, Func<RegisterHost?> getRegister)
 {
     /// <summary>The time between two looks at the state, and so the shortest time between two announcements.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    private volatile UsageNotice? _own;
+    private volatile UsageAnnouncement? _own;
 
     /// <summary>The latest usage that this node knows, or null.</summary>
-    public UsageNotice? Latest => _own ?? UsageNotice.ReadAll(node.View).MaxBy(static notice => notice.Version);
+    public UsageAnnouncement? Latest => _own ?? UsageAnnouncement.ReadAll(node.View).MaxBy(static notice => notice.Version);
 
     public StoreUsage? Usage => Latest?.ToUsage();
 
     /// <summary>Like <see cref="Usage"/>, but a voter reads its live state, because writes can fill much of the store between two refreshes.</summary>
     public StoreUsage? CurrentUsage => _own is not null && getRegister() is { Held.State: CoordinationState state }
-        ? UsageNotice.Of(state).ToUsage()
+        ? UsageAnnouncement.Of(state).ToUsage()
         : Usage;
 
     /// <summary>The stream providers whose events the store has. Only a voter knows them.</summary>
@@ -44,15 +44,15 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
     }
 
     /// <summary>Reads this node's copy of the state, if it votes.</summary>
-    public async Task RefreshAsync(AgreementHost register, CancellationToken cancellationToken) => await register.Pump.InvokeAsync(
-        (engine, _) => _own = engine is { IsVoter: true, Acceptor.Value.State: CoordinationState state } ? UsageNotice.Of(state) : null,
+    public async Task RefreshAsync(RegisterHost register, CancellationToken cancellationToken) => await register.Pump.InvokeAsync(
+        (engine, _) => _own = engine is { IsVoter: true, Acceptor.Value.State: CoordinationState state } ? UsageAnnouncement.Of(state) : null,
         cancellationToken).ConfigureAwait(false);
 
     /// <summary>Announces the usage while this node votes, and logs the nodes that a large store excludes. Runs until the node stops.</summary>
-    public async Task RunAsync(AgreementHost register)
+    public async Task RunAsync(RegisterHost register)
     {
         var scheduler = Scheduler.For(node.TimeProvider);
-        UsageNotice? announced = null;
+        UsageAnnouncement? announced = null;
         while (true)
         {
             await RefreshAsync(register, node.Stopped).ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
     }
 
     /// <summary>Compares two notices without their versions, because the version rises with every write.</summary>
-    private static bool HasUsageChanged(UsageNotice? announced, UsageNotice? current)
+    private static bool HasUsageChanged(UsageAnnouncement? announced, UsageAnnouncement? current)
     {
         if (announced is null || current is null)
         {
@@ -77,11 +77,12 @@ internal sealed class UsageMonitor(INodeContext node, Func<AgreementHost?> getRe
         return announced != current with { Version = announced.Version };
     }
 
-    private async Task<bool> TryAnnounceAsync(UsageNotice? notice)
+    private async Task<bool> TryAnnounceAsync(UsageAnnouncement? notice)
     {
         try
         {
-            await node.AnnounceAsync(UsageNotice.MetadataKey, notice is null ? null : (MetadataValue?)notice.Encode(), node.Stopped).ConfigureAwait(false);
+            await node.AnnounceAsync(
+                UsageAnnouncement.MetadataKey, notice is null ? null : (MetadataValue?)notice.Encode(), node.Stopped).ConfigureAwait(false);
             return true;
         }
         catch (GossipException)

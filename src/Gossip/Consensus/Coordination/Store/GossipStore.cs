@@ -24,7 +24,7 @@ public sealed class GossipStore : IGossipStore
     internal static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_525);
 
     private readonly INodeContext _node;
-    private readonly StoredForms _forms;
+    private readonly StoreValueEncoder _forms;
     private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
     private readonly bool _hidesLibraryEntries;
@@ -33,7 +33,7 @@ public sealed class GossipStore : IGossipStore
     internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types)
     {
         (_node, _source, _types) = (node, source, types);
-        _forms = new StoredForms(types);
+        _forms = new StoreValueEncoder(types);
         _hidesLibraryEntries = true;
         Queues = new StoreQueues(node, source);
         Unrestricted = new(this);
@@ -236,7 +236,7 @@ public sealed class GossipStore : IGossipStore
             case CoordinationOutcome.InvalidNumber:
                 throw new StoreNumberException([.. write.Edits.OfType<AddToEntry>().Select(static edit => edit.Key)]);
             case CoordinationOutcome.Full when result.Share is { } full:
-                throw StoreGrowth.CreateError(full);
+                throw StoreUpgrader.CreateError(full);
             default:
                 throw new CoordinationUnavailableException(
                     "The store's voters do not support this kind of write. "

@@ -15,15 +15,15 @@ public class StoreTransaction
     /// <summary>The largest size of the changes of one transaction, in bytes: 2 883 584. A change's size is that of its key and its value, plus 48.</summary>
     public const int MaxSize = CoordinationLimits.SmallStoreBytes;
 
-    private readonly StoredForms _forms;
+    private readonly StoreValueEncoder _forms;
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
     private readonly List<GossipLock> _locks = [];
 
     /// <summary>Creates an empty transaction, for a test of the callback that fills it.</summary>
-    public StoreTransaction() => _forms = new StoredForms(new MessageTypeRegistry());
+    public StoreTransaction() => _forms = new StoreValueEncoder(new MessageTypeRegistry());
 
-    internal StoreTransaction(StoredForms forms) => _forms = forms;
+    internal StoreTransaction(StoreValueEncoder forms) => _forms = forms;
 
     /// <summary>The size of the changes in bytes.</summary>
     internal long Size { get; private set; }

@@ -13,7 +13,7 @@ namespace Gossip.Coordination;
 /// <param name="reads">Reads it.</param>
 /// <param name="locks">Keeps the lease through which the node is notified.</param>
 /// <param name="versions">The highest version that this node knows. It ends when the register's pump has ended.</param>
-internal sealed class NodeWatches(AgreementHost register, NodeReads reads, NodeLocks locks, Feed<long> versions)
+internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLocks locks, Feed<long> versions)
 {
     /// <summary>Up to this number, all watches read at once. That costs about as much as a summary, and saves its round trip.</summary>
     public const int FewWatches = 4;
@@ -82,7 +82,7 @@ internal sealed class NodeWatches(AgreementHost register, NodeReads reads, NodeL
             }
         }
 
-        _watches.WakeAll(WatchNews.Anything);
+        _watches.WakeAll(WatchNotification.Anything);
     }
 
     /// <summary>Lets this node's watches see its own write without waiting for a notification. Thread-safe.</summary>
@@ -116,16 +116,16 @@ internal sealed class NodeWatches(AgreementHost register, NodeReads reads, NodeL
             : null;
         if (answer is { Summary: { } summary })
         {
-            _watches.Wake(summary, new WatchNews(incarnation, done.Version, answer.Version));
+            _watches.Wake(summary, new WatchNotification(incarnation, done.Version, answer.Version));
             return new Dispatched(incarnation, answer.Version);
         }
 
-        _watches.WakeAll(new WatchNews(incarnation, QuietUntil: 0, latest));
+        _watches.WakeAll(new WatchNotification(incarnation, QuietUntil: 0, latest));
         return new Dispatched(incarnation, latest);
     }
 
     /// <summary>Returns at once if the answer is not from the node's register, or the node has stopped.</summary>
-    private async ValueTask<WatchNews> WaitForNewsAsync(WatchSignal signal, ReadAnswer seen, CancellationToken cancellationToken)
+    private async ValueTask<WatchNotification> WaitForNewsAsync(WatchSignal signal, ReadAnswer seen, CancellationToken cancellationToken)
     {
         while (IsRunning && seen.Register == _incarnation.Value)
         {
@@ -136,7 +136,7 @@ internal sealed class NodeWatches(AgreementHost register, NodeReads reads, NodeL
             }
         }
 
-        return WatchNews.Anything;
+        return WatchNotification.Anything;
     }
 
     /// <summary>Returns null if the node has stopped.</summary>

@@ -5,9 +5,9 @@ using Gossip.Primitives;
 namespace Gossip.Coordination;
 
 /// <summary>Tells the <see cref="WatchFilter"/> of each voter what this node watches. Runs on the pump.</summary>
-internal sealed class WatchAnnouncer(AgreementHost register, WatchSet watches)
+internal sealed class WatchAnnouncer(RegisterHost register, WatchSet watches)
 {
-    private WatchCover _cover = WatchCover.Of(WatchedNames.None);
+    private WatchPrefixSet _cover = WatchPrefixSet.Of(WatchedNames.None);
 
     /// <summary>The names that <see cref="_cover"/> was made for. Watches that have ended since only cost notifications.</summary>
     private WatchedNames _covered = WatchedNames.None;
@@ -36,7 +36,7 @@ internal sealed class WatchAnnouncer(AgreementHost register, WatchSet watches)
         if (!ReferenceEquals(names, _covered))
         {
             _covered = names;
-            _cover = WatchCover.Of(names);
+            _cover = WatchPrefixSet.Of(names);
         }
 
         _isOutdated = false;

@@ -44,7 +44,7 @@ internal sealed class WatchSet
         }
     }
 
-    public void WakeAll(WatchNews news)
+    public void WakeAll(WatchNotification news)
     {
         lock (_gate)
         {
@@ -53,7 +53,7 @@ internal sealed class WatchSet
     }
 
     /// <summary>Wakes the watches that a summary concerns.</summary>
-    public void Wake(ChangeSummary summary, WatchNews news)
+    public void Wake(ChangeSummary summary, WatchNotification news)
     {
         lock (_gate)
         {
@@ -63,7 +63,7 @@ internal sealed class WatchSet
         }
     }
 
-    private void Wake(IEnumerable<WatchedName> names, WatchNews news)
+    private void Wake(IEnumerable<WatchedName> names, WatchNotification news)
     {
         foreach (var signal in names.Distinct().SelectMany(name => _signals[name]))
         {

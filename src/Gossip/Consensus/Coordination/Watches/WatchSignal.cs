@@ -5,9 +5,9 @@ internal sealed class WatchSignal
 {
     private readonly Lock _gate = new();
     private TaskCompletionSource _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private WatchNews _news;
+    private WatchNotification _news;
 
-    public void Raise(WatchNews news)
+    public void Raise(WatchNotification news)
     {
         lock (_gate)
         {
@@ -16,7 +16,7 @@ internal sealed class WatchSignal
     }
 
     /// <summary>Waits for news, and takes all that has arrived since the last call.</summary>
-    public async ValueTask<WatchNews> TakeAsync(CancellationToken cancellationToken)
+    public async ValueTask<WatchNotification> TakeAsync(CancellationToken cancellationToken)
     {
         await _raised.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         lock (_gate)
@@ -31,11 +31,11 @@ internal sealed class WatchSignal
 /// <param name="Register">The incarnation of the register that has these versions.</param>
 /// <param name="QuietUntil">No change up to this version concerns the watch, apart from those of earlier news. 0 if that is not known.</param>
 /// <param name="Version">The last version that may concern the watch.</param>
-internal readonly record struct WatchNews(Guid Register, long QuietUntil, long Version)
+internal readonly record struct WatchNotification(Guid Register, long QuietUntil, long Version)
 {
     /// <summary>Makes a watch read, whatever it has seen.</summary>
-    public static WatchNews Anything => new(Guid.Empty, QuietUntil: 0, long.MaxValue);
+    public static WatchNotification Anything => new(Guid.Empty, QuietUntil: 0, long.MaxValue);
 
-    public WatchNews Merge(WatchNews later) =>
+    public WatchNotification Merge(WatchNotification later) =>
         later.Register == Register ? new(Register, Math.Min(QuietUntil, later.QuietUntil), Math.Max(Version, later.Version)) : Anything;
 }

@@ -4,9 +4,9 @@ namespace Gossip.Paxos;
 
 /// <summary>Decides which requests reach this node's acceptor, and passes on its replies. Pure (no I/O or clocks).</summary>
 internal sealed class AcceptorGate(
-    AgreementContext context, EpochFollower follower, VoterHandover handover, StateTransfer transfer, ValueDifferences differences, AcceptorHandler handle)
+    PaxosContext context, EpochFollower follower, VoterHandover handover, StateTransfer transfer, ValueDifferences differences, AcceptorHandler handle)
 {
-    private readonly RoundNoteKeeper _notes = new();
+    private readonly RoundMetadataCache _notes = new();
 
     /// <summary>Passes a request to the acceptor. Returns false if the request was dropped.</summary>
     public bool TryHandle(Instant now, NodeInstance from, AcceptorRequest request)
@@ -69,7 +69,7 @@ internal sealed class AcceptorGate(
     /// <summary>Gets the acceptor's reply. A query with questions gets their answers in place of the value.</summary>
     private AcceptorRecord? AskAcceptor(Instant now, AcceptorRequest request, out AcceptorReply reply)
     {
-        if (context.Setup.Answerer is not { } answerer || request is not Query { Questions: { } questions } query)
+        if (context.Setup.Answerer is not { } answerer || request is not Query { ReadQueries: { } questions } query)
         {
             return handle(request, out reply);
         }

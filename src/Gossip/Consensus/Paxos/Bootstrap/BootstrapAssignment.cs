@@ -15,7 +15,7 @@ namespace Gossip.Paxos;
 /// bootstrap nodes.
 /// </param>
 /// <param name="isSuccession">Whether the list creates the successor of a lost register.</param>
-internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList list, int ownIndex, Guid inferred, bool isSuccession)
+internal sealed class BootstrapAssignment(PaxosSetup setup, BootstrapList list, int ownIndex, Guid inferred, bool isSuccession)
 {
     private readonly bool _isByNumber = setup.Bootstrap.Mode.Quorum == BootstrapQuorum.Counted;
     private readonly Dictionary<AcceptorId, int> _slots = new() { [setup.Acceptor] = ownIndex };
@@ -30,7 +30,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
     /// A bootstrap node to name in the message if there are more bootstrap nodes than slots, otherwise null. When a successor is being created, absent
     /// nodes count too.
     /// </summary>
-    public AgreementPeer? SurplusNode { get; private set; }
+    public PaxosPeer? SurplusNode { get; private set; }
 
     /// <summary>The number of present nodes that get to propose the register before this node does.</summary>
     public int Rank => _isByNumber
@@ -49,7 +49,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
     /// <summary>Updates the assignment from the present members.</summary>
     /// <param name="peers">The other members.</param>
     /// <param name="isProposing">Whether this node is counting votes by slot, in which case no existing assignment may change.</param>
-    public void Update(IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
+    public void Update(IReadOnlyCollection<PaxosPeer> peers, bool isProposing)
     {
         _present.Clear();
         _present[OwnIndex] = setup.Acceptor;
@@ -78,7 +78,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
         }
     }
 
-    private bool IsPresentBootstrapNode(AgreementPeer peer)
+    private bool IsPresentBootstrapNode(PaxosPeer peer)
     {
         if (peer is not { IsPresent: true, Notice: { OffersVote: true } notice })
         {
@@ -94,7 +94,7 @@ internal sealed class BootstrapAssignment(AgreementSetup setup, BootstrapList li
     /// Whether a node counts towards the limit on bootstrap nodes when a successor is being created. Every bootstrap node with the same <c>Expect</c>
     /// counts, even if it is disconnected, unless it has left and had no data directory.
     /// </summary>
-    private bool CountsForSuccessor(AgreementPeer peer) => peer is { HasLeftWithoutStorage: false, Notice: { BootstrapIndex: >= 0 } notice }
+    private bool CountsForSuccessor(PaxosPeer peer) => peer is { HasLeftWithoutStorage: false, Notice: { BootstrapIndex: >= 0 } notice }
         && notice.Expect == setup.Bootstrap.Expected;
 
     /// <summary>Resolves conflicts in which several present acceptors share a slot. One acceptor keeps the slot, and the others lose it.</summary>

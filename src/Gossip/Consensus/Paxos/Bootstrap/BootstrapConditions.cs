@@ -6,20 +6,20 @@ internal static class BootstrapConditions
     /// <summary>
     /// Nothing shows that another register exists. Reports of observers (nodes that never vote) only delay the bootstrap, because their register may be gone.
     /// </summary>
-    public static BootstrapReason? NoOtherRegister(BootstrapFacts facts) => facts switch
+    public static BootstrapReason? NoOtherRegister(BootstrapInput facts) => facts switch
     {
         { Witness.Notice.IsObserver: false } => BootstrapReason.OtherRegister,
         { Witness: not null } when facts.OnlyObserversFor < facts.Timing.ObserverDelay => BootstrapReason.ObserverRemembers,
         { Parent.IsNone: true, Setup.ReplacesDamagedStorage: true } => BootstrapReason.OwnCopyDamaged,
         { Caller: not null } => BootstrapReason.Called,
-        { Parent.IsNone: true, Setup.BootstrapObstacle: not null } => BootstrapReason.Obstacle,
+        { Parent.IsNone: true, Setup.BootstrapError: not null } => BootstrapReason.Obstacle,
         { WaitingDisk: not null } => BootstrapReason.DiskWaits,
         { Unannounced: not null } => BootstrapReason.MemberUnannounced,
         _ => null,
     };
 
     /// <summary>All nodes of an inferred list have inferred the same one.</summary>
-    public static BootstrapReason? SameInferredList(BootstrapFacts facts) => facts switch
+    public static BootstrapReason? SameInferredList(BootstrapInput facts) => facts switch
     {
         { Slots: null } or { Slots.IsAgreed: true } or { KnownBootstrapNodes: null } => null,
         { SeedsHaveOwnList: true } => BootstrapReason.SeedsHaveOwnList,
@@ -28,7 +28,7 @@ internal static class BootstrapConditions
     };
 
     /// <summary>No bootstrap node has a different list. The majorities of two lists need not overlap, and only an operator knows which is right.</summary>
-    public static BootstrapReason? NoRivalList(BootstrapFacts facts) => facts.Rival switch
+    public static BootstrapReason? NoRivalList(BootstrapInput facts) => facts.Rival switch
     {
         { Notice.Expect: > 0 } when facts.Plan.Expected > 0 => BootstrapReason.RivalCount,
         not null => BootstrapReason.RivalList,
@@ -36,10 +36,10 @@ internal static class BootstrapConditions
     };
 
     /// <summary>There are no more bootstrap nodes than slots.</summary>
-    public static BootstrapReason? NoSurplus(BootstrapFacts facts) => facts.Slots is { Surplus: not null } ? BootstrapReason.Surplus : null;
+    public static BootstrapReason? NoSurplus(BootstrapInput facts) => facts.Slots is { Surplus: not null } ? BootstrapReason.Surplus : null;
 
     /// <summary>All bootstrap nodes are present, or enough of them have waited for the others.</summary>
-    public static BootstrapReason? EnoughNodes(BootstrapFacts facts)
+    public static BootstrapReason? EnoughNodes(BootstrapInput facts)
     {
         var slots = facts.Slots!;
         var hasWaited = slots.Present == slots.List.Entries.Length || slots.EnoughFor >= facts.Timing.MissingNodesTimeout;
@@ -49,7 +49,7 @@ internal static class BootstrapConditions
     /// <summary>
     /// Most seeds have answered, and the others have had time to. A node without a data directory cannot tell its first start from a restart.
     /// </summary>
-    public static BootstrapReason? SeedsHaveAnswered(BootstrapFacts facts) => facts switch
+    public static BootstrapReason? SeedsHaveAnswered(BootstrapInput facts) => facts switch
     {
         { Setup.IsDurable: false, MissingSeeds.Count: > 0 } when facts.Age < facts.Timing.MissingNodesTimeout => BootstrapReason.SeedsSilent,
         { Setup.IsDurable: false, Parent.IsNone: true, Plan.IsForOthers: false, SilentSeeds.Count: > 0 } => BootstrapReason.MostSeedsSilent,
@@ -57,7 +57,7 @@ internal static class BootstrapConditions
     };
 
     /// <summary>No node that may vote has a lower port than this one.</summary>
-    public static BootstrapReason? LowestPort(BootstrapFacts facts) => facts switch
+    public static BootstrapReason? LowestPort(BootstrapInput facts) => facts switch
     {
         { CandidateAtLowerPort: not null } => BootstrapReason.LowerPort,
         { HasDefaultPort: false } when facts.Age < facts.Timing.DeveloperTimeout => BootstrapReason.SeekingDefaultPort,
@@ -65,8 +65,8 @@ internal static class BootstrapConditions
         _ => null,
     };
 
-    /// <summary>This node is the oldest on the platform's list, and all others on it consent. See <see cref="ListConsent"/>.</summary>
-    public static BootstrapReason? ListedNodesConsent(BootstrapFacts facts) => facts switch
+    /// <summary>This node is the oldest on the platform's list, and all others on it consent. See <see cref="BootstrapConsent"/>.</summary>
+    public static BootstrapReason? ListedNodesConsent(BootstrapInput facts) => facts switch
     {
         // The search for copies must not go on without a node that is still listed.
         { IsBound: true, Parent.IsNone: false, Listing.Trouble: not null } => BootstrapReason.ListUnusableWhileBound,
@@ -81,7 +81,7 @@ internal static class BootstrapConditions
     };
 
     /// <summary>A copy has been fetched before the acceptor leaves the old register, so that a refused recovery changes nothing.</summary>
-    public static BootstrapReason? HasLatestCopy(BootstrapFacts facts) => facts switch
+    public static BootstrapReason? HasLatestCopy(BootstrapInput facts) => facts switch
     {
         { Copy: null, IsSearchStalled: true } => BootstrapReason.SearchStalled,
         { Copy: null } => BootstrapReason.Searching,

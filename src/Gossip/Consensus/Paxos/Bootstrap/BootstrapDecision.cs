@@ -11,18 +11,18 @@ internal readonly record struct BootstrapDecision(BootstrapReason Reason)
     };
 
     /// <summary>What a waiting node does meanwhile.</summary>
-    public Awaits Awaits => Reason switch
+    public BootstrapWait BootstrapWait => Reason switch
     {
-        BootstrapReason.NodesMissing => Awaits.Nodes,
-        BootstrapReason.OlderNode => Awaits.Creator,
-        BootstrapReason.ConsentMissing => Awaits.Consent,
-        BootstrapReason.ListUnusableWhileBound or BootstrapReason.Proposing or BootstrapReason.NotItsTurn => Awaits.Turn,
-        BootstrapReason.Searching or BootstrapReason.CopyAwaited => Awaits.Copy,
-        _ => Awaits.Change,
+        BootstrapReason.NodesMissing => BootstrapWait.Nodes,
+        BootstrapReason.OlderNode => BootstrapWait.Creator,
+        BootstrapReason.ConsentMissing => BootstrapWait.Consent,
+        BootstrapReason.ListUnusableWhileBound or BootstrapReason.Proposing or BootstrapReason.NotItsTurn => BootstrapWait.Turn,
+        BootstrapReason.Searching or BootstrapReason.CopyAwaited => BootstrapWait.Copy,
+        _ => BootstrapWait.Change,
     };
 
     /// <summary>Whether the node waits at most for its time to propose, or for the latest copy.</summary>
-    public bool IsReady => Step == BootstrapStep.Create || Awaits is Awaits.Turn or Awaits.Copy;
+    public bool IsReady => Step == BootstrapStep.Create || BootstrapWait is BootstrapWait.Turn or BootstrapWait.Copy;
 }
 
 /// <summary>The next step towards a new register.</summary>
@@ -38,7 +38,7 @@ internal enum BootstrapStep
 }
 
 /// <summary>What a node waits for.</summary>
-internal enum Awaits
+internal enum BootstrapWait
 {
     /// <summary>A change of the facts that this node cannot bring about. A manual recovery is refused.</summary>
     Change,

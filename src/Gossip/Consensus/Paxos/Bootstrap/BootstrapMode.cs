@@ -41,7 +41,7 @@ internal sealed record BootstrapMode(BootstrapQuorum Quorum, LossProof Proof, Li
 }
 
 /// <summary>Gets the reason to wait, or null if the condition holds. Pure.</summary>
-internal delegate BootstrapReason? BootstrapCondition(BootstrapFacts facts);
+internal delegate BootstrapReason? BootstrapCondition(BootstrapInput facts);
 
 /// <summary>The nodes that have a slot in a <see cref="BootstrapList"/>, and how many of them must vote.</summary>
 internal enum BootstrapQuorum
@@ -67,7 +67,7 @@ internal enum LossProof
     /// <summary>Its node announces another replica id, or has left without a data directory.</summary>
     Announced,
 
-    /// <summary>As <see cref="Announced"/>, or <see cref="EndedProcesses"/> finds the voter's port free.</summary>
+    /// <summary>As <see cref="Announced"/>, or <see cref="ProcessExitProof"/> finds the voter's port free.</summary>
     FreePort,
 
     /// <summary>As <see cref="Announced"/>, or the voter is one of the <see cref="UnlistedVoters"/>.</summary>

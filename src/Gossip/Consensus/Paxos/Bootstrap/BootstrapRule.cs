@@ -4,7 +4,7 @@ namespace Gossip.Paxos;
 /// <remarks><see cref="BootstrapReason"/> lists the checks and their reasons. <see cref="BootstrapText"/> formats the result.</remarks>
 internal static class BootstrapRule
 {
-    public static BootstrapDecision Decide(BootstrapFacts facts)
+    public static BootstrapDecision Decide(BootstrapInput facts)
     {
         ReadOnlySpan<BootstrapCondition> commonChecks = [CheckManualRecovery, AwaitProof, HasSlot];
         if (FindReason(facts, commonChecks) is { } common)
@@ -32,7 +32,7 @@ internal static class BootstrapRule
     };
 
     /// <summary>Refuses a manual recovery that is needless, would skip a copy, or could compete with an automatic one.</summary>
-    private static BootstrapReason? CheckManualRecovery(BootstrapFacts facts) => facts switch
+    private static BootstrapReason? CheckManualRecovery(BootstrapInput facts) => facts switch
     {
         { IsManual: false } or { IsBound: true } => null,
         { Parent.IsNone: true } => BootstrapReason.NothingToRecover,
@@ -43,12 +43,12 @@ internal static class BootstrapRule
         _ => null,
     };
 
-    private static BootstrapReason? AwaitProof(BootstrapFacts facts) =>
+    private static BootstrapReason? AwaitProof(BootstrapInput facts) =>
         facts.IsManual || facts.Parent.IsNone ? null : AwaitProof(facts.Loss, facts.Setup.SuccessionTiming);
 
-    private static BootstrapReason? HasSlot(BootstrapFacts facts) => facts.Slots is null ? BootstrapReason.NoSlot : null;
+    private static BootstrapReason? HasSlot(BootstrapInput facts) => facts.Slots is null ? BootstrapReason.NoSlot : null;
 
-    private static BootstrapReason NextStep(BootstrapFacts facts) => facts switch
+    private static BootstrapReason NextStep(BootstrapInput facts) => facts switch
     {
         // All bootstrap nodes may have restarted without their data, and forgotten that they created a register.
         { Parent.IsNone: true } when facts.Age < facts.ListeningTime => BootstrapReason.Listening,
@@ -60,7 +60,7 @@ internal static class BootstrapRule
         _ => BootstrapReason.ReadyToCreate,
     };
 
-    private static BootstrapReason? FindReason(BootstrapFacts facts, ReadOnlySpan<BootstrapCondition> checks)
+    private static BootstrapReason? FindReason(BootstrapInput facts, ReadOnlySpan<BootstrapCondition> checks)
     {
         foreach (var check in checks)
         {

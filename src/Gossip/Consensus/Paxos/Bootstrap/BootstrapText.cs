@@ -18,7 +18,7 @@ internal static class BootstrapText
         $"list the same nodes in {Seeds} on every node, or set {InitialNodes} to the number of nodes that the cluster starts with";
 
     /// <summary>Describes a reason with the facts from which it was decided.</summary>
-    public static string Describe(BootstrapReason reason, BootstrapFacts facts) => reason switch
+    public static string Describe(BootstrapReason reason, BootstrapInput facts) => reason switch
     {
         BootstrapReason.NothingToRecover => $"this node does not know of any {facts.Setup.Name} to recover",
         BootstrapReason.CannotRecoverHere => $"this node does not vote, or its storage failed. Recover the {facts.Setup.Name} on a node that votes",
@@ -36,7 +36,7 @@ internal static class BootstrapText
             $"this node's copy was damaged (see its log), so no new {facts.Setup.Name} is created. "
             + $"Start a node that has the data. To start empty instead, move this node's data directory away. {DataLoss.OfDirectory}",
         BootstrapReason.Called => $"the node at {facts.Caller} has a table, so no new one is created. This node must be able to join that node",
-        BootstrapReason.Obstacle => facts.Setup.BootstrapObstacle!,
+        BootstrapReason.Obstacle => facts.Setup.BootstrapError!,
         BootstrapReason.DiskWaits => DescribeEmptyMembers(facts),
         BootstrapReason.MemberUnannounced => $"{facts.Unannounced} has not reported yet whether it knows a table",
         BootstrapReason.SeedsHaveOwnList => DescribeBootstrapNodes(facts),
@@ -86,7 +86,7 @@ internal static class BootstrapText
     };
 
     /// <summary>Says which nodes must create the register.</summary>
-    public static string DescribeBootstrapNodes(BootstrapFacts facts) => facts switch
+    public static string DescribeBootstrapNodes(BootstrapInput facts) => facts switch
     {
         { Parent.IsNone: false } => $"the initial nodes must recover it{(facts.KnownBootstrapNodes is { } known ? $" ({known})" : "")}. "
             + $"If they are permanently lost, {RecoveryAdvice.ForBootstrapNodes(facts)}",
@@ -105,39 +105,39 @@ internal static class BootstrapText
     };
 
     /// <summary>Says why the acceptor could not take its slot.</summary>
-    public static string DescribeFailedBind(BootstrapFacts facts) =>
+    public static string DescribeFailedBind(BootstrapInput facts) =>
         "this node cannot take part, because its storage has already voted on another list of initial nodes"
         + (facts.Parent.IsNone ? "" : ", whose recovery may still complete")
         + $": continue without this node, or remove its data directory. {DataLoss.OfDirectory}";
 
-    public static string DescribeFailedManualBind(BootstrapFacts facts) =>
+    public static string DescribeFailedManualBind(BootstrapInput facts) =>
         $"this node's storage belongs to a different {facts.Setup.Name}. Run the recovery on another node";
 
     /// <summary><c>gossip table init</c> refuses a cluster that has a lock store.</summary>
-    private static string AdviseOnFirstTable(BootstrapFacts facts) => facts.Setup.KnowsLockStore() ? OnlyIfLost : OnlyIfNew;
+    private static string AdviseOnFirstTable(BootstrapInput facts) => facts.Setup.KnowsLockStore() ? OnlyIfLost : OnlyIfNew;
 
-    private static string DescribeEmptyMembers(BootstrapFacts facts) => "the members' data directories have no table. "
+    private static string DescribeEmptyMembers(BootstrapInput facts) => "the members' data directories have no table. "
         + $"Check that their volumes are mounted, check their Table.DataDirectory, and start the missing nodes. {AdviseOnFirstTable(facts)}";
 
-    private static bool HasEmptyDirectory(AgreementPeer peer) =>
+    private static bool HasEmptyDirectory(PaxosPeer peer) =>
         peer is { IsPresent: true, Notice: { IsDurable: true, OffersVote: true, HistoryId.IsNone: true } };
 
-    private static string DescribeDueSuccessor(BootstrapFacts facts) => string.Create(
+    private static string DescribeDueSuccessor(BootstrapInput facts) => string.Create(
         CultureInfo.InvariantCulture,
         $"an automatic recovery is about to run ({facts.AutomaticWait}), and a second one could split the cluster. "
         + $"Try again in {facts.RecoveryDelayLeft.TotalSeconds:0} s");
 
-    private static string DescribeRivalCount(AgreementPeer rival, BootstrapPlan plan) => string.Create(
+    private static string DescribeRivalCount(PaxosPeer rival, BootstrapPlan plan) => string.Create(
         CultureInfo.InvariantCulture,
         $"{rival} expects {rival.Notice!.Expect} nodes, but this node expects {plan.Expected}, "
         + $"so two tables could be created: set the same {InitialNodes} on all nodes");
 
-    private static string DescribeSurplus(BootstrapFacts facts, SlotFacts slots) => string.Create(
+    private static string DescribeSurplus(BootstrapInput facts, BootstrapPresence slots) => string.Create(
         CultureInfo.InvariantCulture,
         $"more than {slots.List.Entries.Length} initial nodes {(facts.Parent.IsNone ? "are present" : "are known")}, including {slots.Surplus}, "
         + $"so two groups could each create a table. Raise {InitialNodes} on all nodes{OrRecover(facts)}");
 
-    private static string DescribeAttendance(BootstrapFacts facts, SlotFacts slots)
+    private static string DescribeAttendance(BootstrapInput facts, BootstrapPresence slots)
     {
         var need = slots.Present < slots.Required
             ? string.Create(CultureInfo.InvariantCulture, $"and {slots.Required} are needed")
@@ -147,18 +147,18 @@ internal static class BootstrapText
             $"{slots.Present} of {slots.List.Entries.Length} initial nodes are present, {need}. Start the missing nodes: {slots.Missing}{OrRecover(facts)}");
     }
 
-    private static string DescribeSilentSeeds(BootstrapFacts facts) => string.Create(
+    private static string DescribeSilentSeeds(BootstrapInput facts) => string.Create(
         CultureInfo.InvariantCulture,
         $"the seeds {string.Join(", ", facts.MissingSeeds)} cannot be reached, and may know a table; "
         + $"this node waits for them for at least {facts.Timing.MissingNodesTimeout.TotalSeconds:0.#} s");
 
-    private static string DescribeListening(BootstrapFacts facts) => string.Create(
+    private static string DescribeListening(BootstrapInput facts) => string.Create(
         CultureInfo.InvariantCulture,
         $"this node has {(facts.Setup.IsDurable ? "an empty" : "no")} data directory, so it first waits "
         + $"{facts.ListeningTime.TotalSeconds:0.#} s in case other members know a table from before its restart");
 
-    private static string? DescribeSearch(BootstrapFacts facts) =>
+    private static string? DescribeSearch(BootstrapInput facts) =>
         facts.AwaitedHolder is { } holder ? RegisterCopySearch.DescribeAwaited(holder, facts.Setup.Name) : null;
 
-    private static string OrRecover(BootstrapFacts facts) => RecoveryAdvice.ForBootstrapNodes(facts) is { } advice ? $", or {advice}" : "";
+    private static string OrRecover(BootstrapInput facts) => RecoveryAdvice.ForBootstrapNodes(facts) is { } advice ? $", or {advice}" : "";
 }

@@ -6,21 +6,21 @@ namespace Gossip.Paxos;
 /// <summary>This node's part in one vote on a new register. It keeps the slots and the times that <see cref="BootstrapRule"/> judges. Pure.</summary>
 internal sealed class BootstrapVote
 {
-    private readonly AgreementSetup _setup;
+    private readonly PaxosSetup _setup;
     private readonly HistoryId _parent;
     private readonly BootstrapAssignment? _assignment;
     private readonly Guid _firstListId;
-    private readonly HeldSince _begun = new();
-    private readonly HeldSince _enough = new();
-    private readonly HeldSince _ready = new();
-    private readonly HeldSince _onlyObservers = new();
+    private readonly ConditionTimer _begun = new();
+    private readonly ConditionTimer _enough = new();
+    private readonly ConditionTimer _ready = new();
+    private readonly ConditionTimer _onlyObservers = new();
     private Dictionary<NodeId, Instant> _unannouncedSince = [];
     private bool _isListAgreed;
     private (NodeEndpoint From, Instant Until) _call = (default, Instant.LongAgo);
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="parent">The lost register to create a successor for. None for a first register.</param>
-    public BootstrapVote(AgreementSetup setup, HistoryId parent = default)
+    public BootstrapVote(PaxosSetup setup, HistoryId parent = default)
     {
         _setup = setup;
         _parent = parent;
@@ -70,7 +70,7 @@ internal sealed class BootstrapVote
     /// <summary>Gets the configured list of bootstrap nodes.</summary>
     /// <param name="setup">The setup of the node.</param>
     /// <param name="parent">The incarnation of the lost register to create a successor for. Empty for a first register.</param>
-    public static BootstrapList? ListOf(AgreementSetup setup, Guid parent) => setup.Bootstrap.Mode.Quorum switch
+    public static BootstrapList? ListOf(PaxosSetup setup, Guid parent) => setup.Bootstrap.Mode.Quorum switch
     {
         BootstrapQuorum.None => null,
         BootstrapQuorum.Self => new BootstrapList(setup.Cluster, [setup.Bootstrap.SlotName ?? $"{setup.Acceptor.Node}"], parent),
@@ -92,7 +92,7 @@ internal sealed class BootstrapVote
     /// <param name="now">The time.</param>
     /// <param name="peers">The other members.</param>
     /// <param name="isProposing">Whether this node is already proposing the new register.</param>
-    public BootstrapFacts Observe(Instant now, IReadOnlyCollection<AgreementPeer> peers, bool isProposing)
+    public BootstrapInput Observe(Instant now, IReadOnlyCollection<PaxosPeer> peers, bool isProposing)
     {
         _assignment?.Update(peers, isProposing);
         _isListAgreed |= _assignment is { IsComplete: true };
@@ -109,13 +109,13 @@ internal sealed class BootstrapVote
         };
     }
 
-    public void OnDecided(Instant now, BootstrapDecision decision, BootstrapFacts facts)
+    public void OnDecided(Instant now, BootstrapDecision decision, BootstrapInput facts)
     {
         WaitReason = BootstrapText.Describe(decision.Reason, facts);
         _ready.Update(now, decision.IsReady);
 
         // The timeout for missing nodes starts only once the earlier conditions hold. After that, it runs while enough nodes are present.
-        var isBlocked = decision is { Step: BootstrapStep.Wait, Awaits: Awaits.Change };
+        var isBlocked = decision is { Step: BootstrapStep.Wait, BootstrapWait: BootstrapWait.Change };
         var isCounting = !isBlocked || _enough.At(now) > TimeSpan.Zero;
         _enough.Update(now, isCounting && _assignment!.Present.Count >= RequiredCount);
     }
@@ -123,7 +123,7 @@ internal sealed class BootstrapVote
     /// <summary>
     /// Chooses the first voters among the present bootstrap nodes, or as <see cref="BootstrapPlan.IsForOthers"/> says. Only those with a disk vote, if any.
     /// </summary>
-    public ImmutableArray<AcceptorId> ChooseVoters(IReadOnlyCollection<AgreementPeer> peers)
+    public ImmutableArray<AcceptorId> ChooseVoters(IReadOnlyCollection<PaxosPeer> peers)
     {
         var members = peers.Where(static peer => peer.Notice is not null).ToDictionary(static peer => peer.Id);
         var acceptors = _setup.Bootstrap.IsForOthers
@@ -146,15 +146,17 @@ internal sealed class BootstrapVote
         return Quorum is BootstrapQuorum.Self or BootstrapQuorum.Counted ? 0 : List.IndexOf(_setup.Address);
     }
 
-    private BootstrapFacts Describe(Instant now, IReadOnlyCollection<AgreementPeer> peers)
+    private BootstrapInput Describe(Instant now, IReadOnlyCollection<PaxosPeer> peers)
     {
-        var slots = _assignment is null ? null : new SlotFacts(List!, _firstListId, _assignment.Present.Count, RequiredCount, _assignment.MissingDescription)
+        var slots = _assignment is null
+            ? null
+            : new BootstrapPresence(List!, _firstListId, _assignment.Present.Count, RequiredCount, _assignment.MissingDescription)
         {
             IsAgreed = _isListAgreed,
             EnoughFor = _enough.At(now),
             Rank = _assignment.Rank,
             Surplus = _assignment.SurplusNode,
         };
-        return new BootstrapFacts(_setup, _parent, peers, slots) { KnownBootstrapNodes = PreferredVoters };
+        return new BootstrapInput(_setup, _parent, peers, slots) { KnownBootstrapNodes = PreferredVoters };
     }
 }

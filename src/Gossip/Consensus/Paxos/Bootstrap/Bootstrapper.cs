@@ -9,7 +9,7 @@ namespace Gossip.Paxos;
 /// Pure (no I/O or clocks). Several votes can be open, but only the first of these advances: a manual recovery that an operator has just requested, one
 /// that has begun, and the vote of the configured <see cref="BootstrapMode"/>.
 /// </remarks>
-internal sealed class Bootstrapper(AgreementContext context, EpochFollower follower, LocalCopy localCopy)
+internal sealed class Bootstrapper(PaxosContext context, EpochFollower follower, LocalCopy localCopy)
 {
     private readonly HashSet<HistoryId> _emptySuccessors = [];
 
@@ -111,17 +111,17 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         }
         else if (_succession is null)
         {
-            context.Report(AgreementEventKind.Lost, $"{context.HistoryId}, {voters}, lost stores {string.Join(", ", Loss.Lost)}");
+            context.Report(PaxosEventKind.Lost, $"{context.HistoryId}, {voters}, lost stores {string.Join(", ", Loss.Lost)}");
             _succession = new BootstrapVote(context.Setup, context.HistoryId);
         }
     }
 
-    /// <summary>Handles an operator's request to recover the register. The answer goes to <see cref="AgreementOutbox.Surveys"/>.</summary>
+    /// <summary>Handles an operator's request to recover the register. The answer goes to <see cref="PaxosOutbox.Surveys"/>.</summary>
     public void RequestRecovery(Instant now, Ticket ticket)
     {
         if (_request is not null)
         {
-            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.HistoryId, [], CopySurvey.Busy));
+            context.Outbox.Surveys.Add(new RegisterSurvey(ticket, context.HistoryId, [], ReplicaSurvey.Busy));
             return;
         }
 
@@ -151,14 +151,14 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
     {
         var facts = Gather(now, vote);
         var decision = BootstrapRule.Decide(facts);
-        if (decision.Awaits == Awaits.Copy)
+        if (decision.BootstrapWait == BootstrapWait.Copy)
         {
             facts = SearchForCopy(now, vote, facts);
             decision = BootstrapRule.Decide(facts);
         }
 
         vote.OnDecided(now, decision, facts);
-        context.Listing?.Consent.OnDecided(now, facts.Listing!, decision.Awaits);
+        context.Listing?.Consent.OnDecided(now, facts.Listing!, decision.BootstrapWait);
         switch (decision)
         {
             case { Step: BootstrapStep.Bind }:
@@ -167,7 +167,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
             case { Step: BootstrapStep.Create }:
                 Create(now, vote, facts.Copy);
                 break;
-            case { Awaits: Awaits.Change }:
+            case { BootstrapWait: BootstrapWait.Change }:
                 AnswerRequest(vote.WaitReason);
                 break;
         }
@@ -184,14 +184,14 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         }
     }
 
-    private BootstrapFacts SearchForCopy(Instant now, BootstrapVote vote, BootstrapFacts facts)
+    private BootstrapInput SearchForCopy(Instant now, BootstrapVote vote, BootstrapInput facts)
     {
         vote.Search ??= localCopy.BeginSearch(now);
         var copy = vote.Search.Update(now, context.Peers.Values, context.Outbox.Requests, fetch: true);
         return facts with { Copy = copy, AwaitedHolder = vote.Search.Awaited, IsSearchStalled = !vote.Search.ExpectsAnswer(now) };
     }
 
-    private BootstrapFacts Gather(Instant now, BootstrapVote vote)
+    private BootstrapInput Gather(Instant now, BootstrapVote vote)
     {
         var peers = context.Peers.Values.Where(peer => vote != _succession || !Evidence.Earlier.Contains(peer)).ToList();
         return vote.Observe(now, peers, context.Proposer.IsReconfiguring) with
@@ -209,7 +209,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         };
     }
 
-    private void Bind(Instant now, BootstrapVote vote, BootstrapFacts facts)
+    private void Bind(Instant now, BootstrapVote vote, BootstrapInput facts)
     {
         var mayBind = vote != _succession || MayLeaveList;
         if (!mayBind || !follower.TryBind(now, vote.List!, vote.OwnVoterId, facts.Parent))
@@ -221,7 +221,7 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         {
             // On a slow disk, a proposal may time out before the acceptor has answered. The next one has the same successor, so either may succeed.
             _recovery = (vote, PlanSuccessor(facts.Copy!));
-            context.Report(AgreementEventKind.Recovering, $"{context.HistoryId}, starting from {_recovery.Value.Successor.Content.Source}");
+            context.Report(PaxosEventKind.Recovering, $"{context.HistoryId}, starting from {_recovery.Value.Successor.Content.Source}");
             AnswerRequest(refusal: null);
         }
     }
@@ -240,11 +240,11 @@ internal sealed class Bootstrapper(AgreementContext context, EpochFollower follo
         if (successor is { Source.Value: null })
         {
             _emptySuccessors.Add(successor.HistoryId);
-            context.Report(AgreementEventKind.BeginningEmpty, successor.Content.Source);
+            context.Report(PaxosEventKind.BeginningEmpty, successor.Content.Source);
         }
         else if (successor is not null && !IsRecovering)
         {
-            context.Report(AgreementEventKind.Succeeding, successor.Content.Source);
+            context.Report(PaxosEventKind.Succeeding, successor.Content.Source);
         }
 
         var historyId = successor?.HistoryId ?? new HistoryId(context.Random.NextGuid(), Guid.Empty, 0);

@@ -6,7 +6,7 @@ namespace Gossip.Paxos;
 internal sealed class ChangeSender(
     ClientEpoch epoch,
     PendingChanges changes,
-    CoordinatorGuess coordinator,
+    CoordinatorTracker coordinator,
     ClientReads reads,
     ClientTiming timing,
     SeededRandom random,
@@ -67,7 +67,7 @@ internal sealed class ChangeSender(
         var remaining = pending.Deadline - now;
         var registerId = epoch.Register.Epoch > 0 ? epoch.Register.Id : Guid.Empty;
         var known = reads.Known.Value?.Position ?? Position.None;
-        var proposal = new Proposal(change, remaining, takeOver, known, registerId, pending.After, pending.Questions)
+        var proposal = new Proposal(change, remaining, takeOver, known, registerId, pending.After, pending.ReadQueries)
         {
             KeepsOrder = pending.KeepsOrder,
         };

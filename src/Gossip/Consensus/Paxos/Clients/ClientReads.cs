@@ -44,7 +44,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     private List<AcceptorRequest> _unanswered = [];
     private readonly HashSet<AcceptorId> _unreachable = [];
 
-    public KnownValue Known { get; } = new(own);
+    public CachedValue Known { get; } = new(own);
 
     /// <summary>The serial for new changes. Reads renew it, so that a change after a read needs no extra round.</summary>
     public RecentSerial Serial { get; } = new();
@@ -56,7 +56,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// <summary>The latest deadline of the reads that the current query serves.</summary>
     public Instant LastDeadline => _inFlight.Count == 0 ? Instant.Zero : _inFlight.Max(read => read.Deadline);
 
-    public void Add(Ticket ticket, Instant deadline, IQuestion? question)
+    public void Add(Ticket ticket, Instant deadline, IReadQuery? question)
     {
         _queued.Add(new WaitingRead(ticket, deadline, question, FirstAttempt: _tag + 1));
         _queuedDeadline = Instant.Min(_queuedDeadline, deadline);
@@ -106,7 +106,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         var isRetry = _current is not null && !lacksOnlyPositions;
         var dataSource = ChooseDataSource(register, configuration, isRetry);
 
-        // A source that still owes its data gets the same request again, which the RepeatFilter recognises.
+        // A source that still owes its data gets the same request again, which the ResendFilter recognises.
         _current = _attempts.Find(attempt => attempt.Query.DataSource == dataSource && attempt.AwaitsData)
             ?? BeginAttempt(now, register, configuration, dataSource, readsOwn: own?.Self == dataSource && !isRetry);
         _unanswered = _current.Unanswered;
@@ -116,7 +116,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     }
 
     /// <summary>Encodes the questions of the reads that the current query serves. Returns null if one of them needs the whole value.</summary>
-    public Questions? CollectQuestions()
+    public ReadQueries? CollectQuestions()
     {
         _asked = [];
         if (own is null || _inFlight.Exists(static read => read.Question is null))
@@ -124,9 +124,9 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
             return null;
         }
 
-        var reads = _inFlight.Take(Questions.MaxCount);
+        var reads = _inFlight.Take(ReadQueries.MaxCount);
         _asked = [.. reads.Select(static read => read.Ticket)];
-        return new Questions([.. reads.Select(static read => new EncodedItem(read.Question!.Encode()))]);
+        return new ReadQueries([.. reads.Select(static read => new EncodedItem(read.Question!.Encode()))]);
     }
 
     /// <summary>Handles a reply. Returns true if the query is inconclusive, so that a proposer must run a Paxos round to determine the current value.</summary>
@@ -169,7 +169,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// </summary>
     public void OnHeartbeatReply(Instant now, NodeId from)
     {
-        if (!Awaits(from))
+        if (!BootstrapWait(from))
         {
             return;
         }
@@ -185,7 +185,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     /// <summary>Repeats the unanswered requests if the replaced connection may have lost one of them, or its reply.</summary>
     public void OnConnectionReplaced(Instant now, NodeId node)
     {
-        if (Awaits(node))
+        if (BootstrapWait(node))
         {
             AskAgain(now);
         }
@@ -282,7 +282,7 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         ResetQuery();
     }
 
-    private bool Awaits(NodeId node) => _current?.Silent.Any(voter => voter.Node == node) == true;
+    private bool BootstrapWait(NodeId node) => _current?.Silent.Any(voter => voter.Node == node) == true;
 
     /// <summary>
     /// Repeats the unanswered requests, and ends the backoff. The next attempt would ask another voter for the data too, so the present source first gets
@@ -433,5 +433,5 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     }
 
     /// <summary>A read, with the tag of the first attempt that starts after it.</summary>
-    private readonly record struct WaitingRead(Ticket Ticket, Instant Deadline, IQuestion? Question, ulong FirstAttempt);
+    private readonly record struct WaitingRead(Ticket Ticket, Instant Deadline, IReadQuery? Question, ulong FirstAttempt);
 }

@@ -6,6 +6,6 @@ internal interface IClientNetwork
     /// <summary>Whether gossip lists a node as present.</summary>
     bool IsPresent(NodeId node);
 
-    /// <inheritdoc cref="AgreementSetup.IsReceivingFrom"/>
+    /// <inheritdoc cref="PaxosSetup.IsReceivingFrom"/>
     bool IsReceivingFrom(NodeId node);
 }

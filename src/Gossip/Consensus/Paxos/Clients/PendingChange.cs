@@ -32,8 +32,8 @@ internal sealed class PendingChange(ChangeId id, ReadOnlyMemory<byte> body, Tick
     /// <summary>See <see cref="Proposal.After"/>. Once it is a serial, all retries must keep it.</summary>
     public long After { get; set; }
 
-    /// <summary>See <see cref="Proposal.Questions"/>.</summary>
-    public Questions? Questions { get; init; }
+    /// <summary>See <see cref="Proposal.ReadQueries"/>.</summary>
+    public ReadQueries? ReadQueries { get; init; }
 
     public NodeId Target { get; set; }
 

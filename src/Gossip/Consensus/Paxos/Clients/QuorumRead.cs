@@ -39,7 +39,7 @@ internal sealed class QuorumRead(RegisterId register, Configuration configuratio
         && _reports.Values.CountBy(report => (report.Accepted, report.Position)).All(same => same.Value < Configuration.Majority);
 
     /// <summary>Starts the query. The data source gets the questions, if there are any, and is also asked for the delta, in case it ignores them.</summary>
-    public void Begin(Questions? questions, List<AcceptorRequest> requests)
+    public void Begin(ReadQueries? questions, List<AcceptorRequest> requests)
     {
         foreach (var acceptor in configuration.Acceptors)
         {

@@ -4,11 +4,11 @@ namespace Gossip.Paxos;
 
 /// <summary>
 /// Submits the changes and reads of one node, whether or not the node is a voter. A change keeps its identity across retries, so it is applied at most once.
-/// It is sent to the presumed coordinator, and <see cref="Takeovers"/> handles it while no answer comes. Pure (no I/O or clocks).
+/// It is sent to the presumed coordinator, and <see cref="TakeoverPolicy"/> handles it while no answer comes. Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>
 /// The lock store passes the node's acceptor, because its value is too large to keep on every node. A voter then reads from that
-/// acceptor, and other nodes send <see cref="Questions"/>.
+/// acceptor, and other nodes send <see cref="ReadQueries"/>.
 /// </remarks>
 internal sealed class RegisterClient
 {
@@ -24,9 +24,9 @@ internal sealed class RegisterClient
     private readonly ChangeBacklog _backlog = new();
     private readonly PendingChanges _pending;
     private readonly ClientReads _reads;
-    private readonly CoordinatorGuess _coordinator;
+    private readonly CoordinatorTracker _coordinator;
     private readonly ChangeSender _sender;
-    private readonly Takeovers _takeovers;
+    private readonly TakeoverPolicy _takeovers;
 
     public RegisterClient(
         NodeInstance self, ClientTiming timing, SeededRandom random, ClientOutbox outbox, Acceptor? own = null, IClientNetwork? network = null)
@@ -36,10 +36,10 @@ internal sealed class RegisterClient
         _asksQuestions = own is not null;
         _pending = new PendingChanges(self, timing.MaxBypassedBytes);
         _reads = new ClientReads(self.Id, timing, outbox, own, network);
-        _coordinator = new CoordinatorGuess(timing, network);
+        _coordinator = new CoordinatorTracker(timing, network);
         _sender = new ChangeSender(_epoch, _pending, _coordinator, _reads, timing, random, outbox, network);
         var poll = new VoterPoll(timing, outbox, network);
-        _takeovers = new Takeovers(self.Id, _epoch, _pending, _coordinator, _sender, poll, timing);
+        _takeovers = new TakeoverPolicy(self.Id, _epoch, _pending, _coordinator, _sender, poll, timing);
     }
 
     public RegisterId Register => _epoch.Register;
@@ -52,7 +52,7 @@ internal sealed class RegisterClient
     /// <summary>The ballot in which <see cref="Known"/> was chosen.</summary>
     public Ballot KnownBallot => _reads.Known.Ballot;
 
-    /// <inheritdoc cref="KnownValue.Height"/>
+    /// <inheritdoc cref="CachedValue.Height"/>
     public long KnownHeight => _reads.Known.Height;
 
     public int WaitingCount => _pending.Count + _backlog.Count + _reads.WaitingCount;
@@ -130,13 +130,13 @@ internal sealed class RegisterClient
     /// <summary>
     /// Reads the current value, which includes every change that was decided before this call. A read with a question may get an answer instead of the value.
     /// </summary>
-    public void Read(Instant now, Ticket ticket, Instant deadline, IQuestion? question = null)
+    public void Read(Instant now, Ticket ticket, Instant deadline, IReadQuery? question = null)
     {
         _reads.Add(ticket, deadline, question);
         UpdateReads(now);
     }
 
-    /// <inheritdoc cref="KnownValue.Trim"/>
+    /// <inheritdoc cref="CachedValue.Trim"/>
     public void TrimKnown(bool isStandby) => _reads.Known.Trim(Register, isStandby);
 
     /// <summary>Handles the answer of a node's proposer.</summary>
@@ -219,24 +219,24 @@ internal sealed class RegisterClient
         .Select(static pending => pending.Target)
         .Concat(_reads.FindAwaitedNodes(since));
 
-    /// <summary>Whether a node's answer is overdue, while <see cref="Takeovers"/> still waits before it replaces that node.</summary>
+    /// <summary>Whether a node's answer is overdue, while <see cref="TakeoverPolicy"/> still waits before it replaces that node.</summary>
     public bool IsPatientWith(NodeId node) => _pending.All.Any(pending => pending.IsOverdue && pending.IsWaitingFor(node));
 
-    /// <inheritdoc cref="Takeovers.OnHeartbeatReply"/>
+    /// <inheritdoc cref="TakeoverPolicy.OnHeartbeatReply"/>
     public void OnHeartbeatReply(Instant now, NodeId from, HeartbeatReply reply)
     {
         _takeovers.OnHeartbeatReply(now, from, reply);
         _reads.OnHeartbeatReply(now, from);
     }
 
-    /// <inheritdoc cref="Takeovers.OnConnectionReplaced"/>
+    /// <inheritdoc cref="TakeoverPolicy.OnConnectionReplaced"/>
     public void OnConnectionReplaced(Instant now, NodeId node)
     {
         _takeovers.OnConnectionReplaced(now, node);
         _reads.OnConnectionReplaced(now, node);
     }
 
-    /// <inheritdoc cref="Takeovers.OnUnreachable"/>
+    /// <inheritdoc cref="TakeoverPolicy.OnUnreachable"/>
     public void OnUnreachable(Instant now, NodeId node, bool hasOnlyClosed = false)
     {
         _takeovers.OnUnreachable(now, node, hasOnlyClosed);
@@ -349,7 +349,7 @@ internal sealed class RegisterClient
         {
             BeganAt = now,
             IsUrgent = isUrgent,
-            Questions = GetQuestions(ticket, body),
+            ReadQueries = GetQuestions(ticket, body),
             Backoff = _coordinator.ShortestTimeout,
         };
         pending.MinTimeout = _coordinator.GetTakeoverTimeout(pending.Budget);
@@ -357,7 +357,7 @@ internal sealed class RegisterClient
         return pending;
     }
 
-    private Questions? GetQuestions(Ticket ticket, ReadOnlyMemory<byte> body)
+    private ReadQueries? GetQuestions(Ticket ticket, ReadOnlyMemory<byte> body)
     {
         if (ticket == PendingChange.ConfirmationTicket)
         {
@@ -365,7 +365,7 @@ internal sealed class RegisterClient
         }
 
         // An empty change without questions is answered with the value, which a client that asks questions does not want.
-        return body.IsEmpty && _asksQuestions ? Questions.None : null;
+        return body.IsEmpty && _asksQuestions ? ReadQueries.None : null;
     }
 
     private void CompleteWithAnswer(Instant now, NodeId from, PendingChange pending, ClientStatus status, ProposalAnswer answer)

@@ -4,9 +4,9 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>Compares the platform's list of all nodes with the members. No other part of the engine reads the list. Pure (no I/O or clocks).</summary>
-internal sealed class Listing(AgreementContext context)
+internal sealed class Listing(PaxosContext context)
 {
-    public ListConsent Consent { get; } = new(context);
+    public BootstrapConsent Consent { get; } = new(context);
 
     public ListingState ListingState => Read().ListingState;
 
@@ -23,7 +23,7 @@ internal sealed class Listing(AgreementContext context)
         return voter => UnlistedVoters.IsLost(voter, list, context);
     }
 
-    public ListFacts Observe(Instant now)
+    public NodeListStatus Observe(Instant now)
     {
         var list = Read();
         var others = context.Peers.Values.Where(peer => MustConsent(peer, list)).ToList();
@@ -31,7 +31,7 @@ internal sealed class Listing(AgreementContext context)
         var trouble = DescribeTrouble(list);
         var name = string.Create(CultureInfo.InvariantCulture, $"{creator.Id}\0{creator.Generation}\0{context.Client.Register.Epoch}");
         var plan = BootstrapList.IdOf(name, list.Nodes.Select(static node => $"{node}"), context.HistoryId.Incarnation);
-        return new ListFacts(plan, trouble, others.Find(peer => peer.Id == creator.Id), others.FindAll(peer => !Consent.HasConsented(now, peer.Id, plan)))
+        return new NodeListStatus(plan, trouble, others.Find(peer => peer.Id == creator.Id), others.FindAll(peer => !Consent.HasConsented(now, peer.Id, plan)))
         {
             MayConsent = Consent.MayGive(now, plan),
             MayPredateVoters = context.Configuration?.Acceptors.Any(voter => !context.IsPresent(voter.Node)) == true
@@ -39,13 +39,13 @@ internal sealed class Listing(AgreementContext context)
         };
     }
 
-    private static bool MustConsent(AgreementPeer peer, NodeList list) =>
+    private static bool MustConsent(PaxosPeer peer, NodeList list) =>
         peer.IsPresent && (peer.Notice ?? peer.TableNotice)?.IsObserver != true && UnlistedVoters.IsListed(peer, list);
 
     private NodeList Read() => context.Setup.Bootstrap.ReadList();
 
     /// <summary>Finds the oldest process that may vote, including this one. Returns the default value if there is none.</summary>
-    private (ulong Generation, NodeId Id) FindOldestCandidate(List<AgreementPeer> others)
+    private (ulong Generation, NodeId Id) FindOldestCandidate(List<PaxosPeer> others)
     {
         var candidates = others.Where(static peer => peer.Notice is { OffersVote: true }).Select(static peer => (peer.Notice!.Generation, peer.Id));
         if (context.Selection.OffersVote)
@@ -94,7 +94,7 @@ internal sealed class Listing(AgreementContext context)
 /// <param name="Trouble">Why nothing can be decided from the list, or null.</param>
 /// <param name="OlderNode">The oldest listed node that may vote, if that is another node.</param>
 /// <param name="Unconsenting">The other listed nodes whose consent to the plan is missing.</param>
-internal sealed record ListFacts(Guid Plan, string? Trouble, AgreementPeer? OlderNode, IReadOnlyList<AgreementPeer> Unconsenting)
+internal sealed record NodeListStatus(Guid Plan, string? Trouble, PaxosPeer? OlderNode, IReadOnlyList<PaxosPeer> Unconsenting)
 {
     /// <summary>Whether this node is free to consent to the plan.</summary>
     public bool MayConsent { get; init; }

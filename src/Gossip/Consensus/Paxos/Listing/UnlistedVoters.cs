@@ -24,7 +24,7 @@ internal static class UnlistedVoters
     public static bool MayBeGivenUp(AcceptorId voter) => Mark(voter.ReplicaId) == voter.ReplicaId;
 
     /// <summary>Whether a voter is lost: it does not vote, and the list has long had no address at which it could run unnoticed.</summary>
-    public static bool IsLost(AcceptorId voter, NodeList list, AgreementContext context)
+    public static bool IsLost(AcceptorId voter, NodeList list, PaxosContext context)
     {
         if (list.StableFor < NodeList.LossTime || voter == context.Setup.Acceptor)
         {
@@ -40,10 +40,10 @@ internal static class UnlistedVoters
         return isOutOfService && MayBeGivenUp(voter) && FindSilent(list, context) is null;
     }
 
-    public static bool IsListed(AgreementPeer peer, NodeList list) => list.Nodes.Any(node => node.SharesAddressWith(peer.Address));
+    public static bool IsListed(PaxosPeer peer, NodeList list) => list.Nodes.Any(node => node.SharesAddressWith(peer.Address));
 
     /// <summary>Names the listed addresses at which a node may run although no member is present there, or returns null.</summary>
-    public static string? FindSilent(NodeList list, AgreementContext context)
+    public static string? FindSilent(NodeList list, PaxosContext context)
     {
         var silent = list.Nodes.Where(node => !HasMember(node) && !IsVacant(node, list, context)).Select(Describe).ToList();
         return silent.Count == 0 ? null : string.Join(", ", silent.Order(StringComparer.Ordinal));
@@ -58,13 +58,13 @@ internal static class UnlistedVoters
     /// Whether an address that refuses connections can be ignored. A firewall can refuse them too, so this never applies to an address that may be a
     /// voter's, or to nodes with data directories.
     /// </summary>
-    private static bool IsVacant(NodeEndpoint node, NodeList list, AgreementContext context)
+    private static bool IsVacant(NodeEndpoint node, NodeList list, PaxosContext context)
     {
         var voters = context.Configuration?.Acceptors ?? [];
         return list.Vacant.Contains(node) && !context.Setup.IsDurable && !voters.Any(voter => MayRunAt(voter, node, context));
     }
 
-    private static bool MayRunAt(AcceptorId voter, NodeEndpoint address, AgreementContext context)
+    private static bool MayRunAt(AcceptorId voter, NodeEndpoint address, PaxosContext context)
     {
         if (voter.Node == context.Setup.Self.Id)
         {

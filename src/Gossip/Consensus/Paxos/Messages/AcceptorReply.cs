@@ -23,7 +23,7 @@ internal abstract partial record AcceptorReply
 /// <param name="Note">The note of the round with the accepted value, if the acceptor has it.</param>
 [WireKind(16, Order = [6, 7, 9, 16, 15])]
 internal sealed record Promise(
-    [Field(6)] Ballot Ballot, [Field(7)] Ballot Accepted, [Field(9)] ValueDelta Delta, [Inline] RoundNote? Note = null) : AcceptorReply
+    [Field(6)] Ballot Ballot, [Field(7)] Ballot Accepted, [Field(9)] ValueDelta Delta, [Inline] RoundMetadata? Note = null) : AcceptorReply
 {
     /// <summary>The acceptor's recent values. The delta of an accept request may start from any of them.</summary>
     [Field(54, MaxCount = FetchChunk.MaxBases)]

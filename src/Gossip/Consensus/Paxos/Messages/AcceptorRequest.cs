@@ -42,7 +42,7 @@ internal sealed record Prepare([Field(6)] Ballot Ballot, [Field(8)] Position Kno
 /// "CASPaxos" §2.2.1).
 /// </param>
 /// <param name="Delta">The value, as a delta from the value that the acceptor is expected to have.</param>
-/// <param name="Note">The body of a <see cref="RoundNote"/> for the next coordinator, or empty.</param>
+/// <param name="Note">The body of a <see cref="RoundMetadata"/> for the next coordinator, or empty.</param>
 [WireKind(2)]
 internal sealed record Accept(
     [Field(6)] Ballot Ballot,
@@ -53,9 +53,9 @@ internal sealed record Accept(
 /// <summary>Asks for the accepted value, without changing the acceptor's state.</summary>
 /// <param name="Known">The position of the reader's value.</param>
 /// <param name="WantsDelta">Whether to send the delta from the reader's value. The reader needs it from only one acceptor.</param>
-/// <param name="Questions">Questions to answer in place of the delta.</param>
+/// <param name="ReadQueries">Questions to answer in place of the delta.</param>
 [WireKind(3)]
-internal sealed record Query([Field(8)] Position Known, [Field(11)] bool WantsDelta, [Field(50)] Questions? Questions = null) : AcceptorRequest;
+internal sealed record Query([Field(8)] Position Known, [Field(11)] bool WantsDelta, [Field(50)] ReadQueries? ReadQueries = null) : AcceptorRequest;
 
 /// <summary>
 /// Sends the value to a future voter before the current epoch is sealed (ended). This ensures that an epoch never starts with voters that cannot receive the

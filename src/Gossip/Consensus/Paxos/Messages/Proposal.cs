@@ -12,7 +12,7 @@ namespace Gossip.Paxos;
 /// The <see cref="RegisterValue.Serial"/> of a value that was chosen before any attempt could apply the change. The proposer refuses the change if a later
 /// result has been forgotten. A change without one is not checked.
 /// </param>
-/// <param name="Questions">With an empty change: questions to answer from the chosen value, in place of the delta.</param>
+/// <param name="ReadQueries">With an empty change: questions to answer from the chosen value, in place of the delta.</param>
 [WireMessage]
 internal sealed partial record Proposal(
     [Field(1)] Change Change,
@@ -21,7 +21,7 @@ internal sealed partial record Proposal(
     [Field(4)] Position Known,
     [Field(5, IsOptional = true)] Guid Register = default,
     long? After = null,
-    [Field(40)] Questions? Questions = null)
+    [Field(40)] ReadQueries? ReadQueries = null)
 {
     /// <summary>The value of <see cref="After"/> while the client has no recent serial. The proposer answers with one, and does not apply the change.</summary>
     public const long NoSerial = 0;
@@ -30,7 +30,7 @@ internal sealed partial record Proposal(
     public bool KeepsOrder { get; init; }
 
     /// <summary>The size of the change and the questions, in bytes.</summary>
-    public int Size => Change.Body.Length + (Questions?.SizeHint ?? 0);
+    public int Size => Change.Body.Length + (ReadQueries?.SizeHint ?? 0);
 
     /// <summary>Holds <see cref="After"/> plus one, because a field with 0 is not written.</summary>
     [Field(6)]
@@ -58,7 +58,7 @@ internal sealed partial record ProposalAnswer(
     [Field(7, When = nameof(ProposalAnswer.Delta))] Ballot Ballot = default,
     [Field(8, Max = long.MaxValue - 1)] long Serial = Proposal.NoSerial)
 {
-    /// <summary>The answers to <see cref="Proposal.Questions"/>.</summary>
+    /// <summary>The answers to <see cref="Proposal.ReadQueries"/>.</summary>
     [Field(40)]
     public Findings? Findings { get; init; }
 

@@ -25,7 +25,7 @@ internal sealed record RegisterCopy(
     [Field(12)] Configuration? Configuration,
     [Field(10)] RegisterValue? Value) : AcceptorReply
 {
-    /// <summary>The plan for a new register to which the member consents, or empty. See <see cref="ListConsent"/>.</summary>
+    /// <summary>The plan for a new register to which the member consents, or empty. See <see cref="BootstrapConsent"/>.</summary>
     [Field(45, IsOptional = true)]
     public Guid Consent { get; init; }
 

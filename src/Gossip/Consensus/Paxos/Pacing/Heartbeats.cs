@@ -6,7 +6,7 @@ namespace Gossip.Paxos;
 /// Tells a slow link from a failed node. While an answer is late, its node gets a <see cref="Heartbeat"/>, which can overtake large frames. The replies keep
 /// clients from replacing a coordinator that is sending a large round, and show which changes were lost. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class Heartbeats(AgreementContext context, ProposalHandler proposals, RepeatFilter repeats, SlowCoordinator slowness)
+internal sealed class Heartbeats(PaxosContext context, ProposalHandler proposals, ResendFilter repeats, SlowLeaderDetector slowness)
 {
     /// <summary>The unanswered heartbeats from which a link counts as stalled. They outlast one retransmission, and the longest supported round trip.</summary>
     private const int StalledAfter = 2;

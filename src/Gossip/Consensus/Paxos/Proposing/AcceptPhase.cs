@@ -4,7 +4,7 @@ namespace Gossip.Paxos;
 /// Phase 2 of Paxos, called a round: proposes the next value to the acceptors, and commits it once a majority has accepted it. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class AcceptPhase(
-    ProposerState state, BatchBuilder batches, AcceptorProgress progress, ChangeQueue queue, Rivals rivals, IRegisterMaintenance? maintenance)
+    ProposerState state, BatchBuilder batches, AcceptorProgress progress, ChangeQueue queue, RivalProposers rivals, IRegisterMaintenance? maintenance)
 {
     private RegisterValue? _proposed;
     private ReadOnlyMemory<byte> _note;
@@ -28,7 +28,7 @@ internal sealed class AcceptPhase(
 
         progress.OnProposed(before, batch, after);
         _proposed = after;
-        state.Confirmations.OnProposed(batch.Changes.Length);
+        state.AcceptorLagTracker.OnProposed(batch.Changes.Length);
         _note = maintenance?.CreateNote(state.Now) ?? default;
         _nextBallot = rivals.TakeBallot(); // above all known promises, so an acceptor that rejected this one can vote in the next round
         state.Enter(ProposerPhase.Accepting);
@@ -62,7 +62,7 @@ internal sealed class AcceptPhase(
         state.Value = chosen;
         state.Chosen = (chosen, state.Ballot);
         progress.OnChosen(chosen);
-        state.Confirmations.OnChosen(state.Now, state.Tag);
+        state.AcceptorLagTracker.OnChosen(state.Now, state.Tag);
         queue.OnChosen(chosen, state.Ballot);
         maintenance?.OnChosen(state.Now, chosen.State);
         state.Ballot = _nextBallot; // promised by all acceptors that accepted the value, so the next round needs no prepare

@@ -41,7 +41,7 @@ internal sealed class BatchBuilder(ProposerState state, ProposerTiming timing, C
             return null;
         }
 
-        var evaluation = new Evaluation(before);
+        var evaluation = new BatchEvaluator(before);
         if (!maintenanceChange.IsEmpty)
         {
             evaluation.ApplyMaintenance(maintenanceChange);
@@ -54,7 +54,7 @@ internal sealed class BatchBuilder(ProposerState state, ProposerTiming timing, C
     /// <summary>Builds the batch that creates the register.</summary>
     private (Batch Batch, RegisterValue Value)? BuildFirst(RegisterValue empty)
     {
-        var evaluation = new Evaluation(empty);
+        var evaluation = new BatchEvaluator(empty);
         if (!voterChange.TryInherit(evaluation))
         {
             voterChange.End(VoterChangeResult.Failed); // it is better to fail than to create an empty successor
@@ -64,7 +64,7 @@ internal sealed class BatchBuilder(ProposerState state, ProposerTiming timing, C
         return Finish(empty, evaluation, voterChange.NewHistoryId);
     }
 
-    private (Batch Batch, RegisterValue Value) Finish(RegisterValue before, Evaluation evaluation, HistoryId newHistoryId)
+    private (Batch Batch, RegisterValue Value) Finish(RegisterValue before, BatchEvaluator evaluation, HistoryId newHistoryId)
     {
         var expired = _sessions.CollectExpired(before, state.Now, out var forgotten);
         return evaluation.Finish(newHistoryId, expired, seal: voterChange.IsSealDue ? voterChange.NextVoters : [], forgotten);

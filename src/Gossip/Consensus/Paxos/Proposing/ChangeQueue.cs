@@ -43,7 +43,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
     }
 
     /// <summary>Applies the changes of the next round in order. <paramref name="serial"/> is the serial of the value that the round proposes.</summary>
-    public void Evaluate(Instant now, Evaluation evaluation, SessionExpiry sessions, long serial)
+    public void Evaluate(Instant now, BatchEvaluator evaluation, SessionExpiry sessions, long serial)
     {
         var bytes = 0;
         while (_waiting.First?.Value is { } submission && _round.Count < MaxRoundChanges)

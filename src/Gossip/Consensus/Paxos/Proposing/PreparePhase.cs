@@ -3,12 +3,12 @@ namespace Gossip.Paxos;
 /// <summary>Phase 1 of Paxos: collects the acceptors' promises for a ballot, and finds the value to build on. Pure (no I/O or clocks).</summary>
 internal sealed class PreparePhase(ProposerState state, Acceptor? own)
 {
-    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> _promises = [];
+    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundMetadata? Note)> _promises = [];
 
     /// <summary>The value from which the promises are deltas. Any value is correct here; a recent one keeps them short.</summary>
     private RegisterValue? _base;
 
-    public IReadOnlyDictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundNote? Note)> Promises => _promises;
+    public IReadOnlyDictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundMetadata? Note)> Promises => _promises;
 
     public void Begin(Ballot ballot, int needed)
     {
@@ -39,7 +39,7 @@ internal sealed class PreparePhase(ProposerState state, Acceptor? own)
     }
 
     /// <summary>Handles a promise. Once enough acceptors have promised, returns the highest ballot that they have accepted, and its note.</summary>
-    public (Ballot Accepted, RoundNote? Note)? OnPromise(Promise promise)
+    public (Ballot Accepted, RoundMetadata? Note)? OnPromise(Promise promise)
     {
         if (promise.Ballot != state.Ballot || !state.Configuration!.Contains(promise.From))
         {

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>Passes clients' changes to this node's proposer, and creates the answers. Pure (no I/O or clocks).</summary>
-internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, IAnswerer? answerer = null)
+internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, IReadQueryHandler? answerer = null)
 {
     /// <summary>The maximum total size of the pending changes, in bytes: about ten times the largest change. Further changes are refused as busy.</summary>
     private const long MaxBytes = 32 * 1024 * 1024;
@@ -83,7 +83,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
             _deltaCopies.Clear();
         }
 
-        var findings = decided is null ? null : Answer(now, proposal.Questions, decided);
+        var findings = decided is null ? null : Answer(now, proposal.ReadQueries, decided);
         var delta = decided is not null && findings is null ? GetDelta(proposal, decided) : null;
         var serial = proposal.After is not null && outcome.Value is { } chosen ? chosen.Serial : Proposal.NoSerial;
         return new ProposalAnswer(
@@ -115,14 +115,14 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         }
     }
 
-    private Findings? Answer(Instant now, Questions? questions, RegisterValue value)
+    private Findings? Answer(Instant now, ReadQueries? questions, RegisterValue value)
     {
         if (questions is null || answerer is null)
         {
             return null;
         }
 
-        var findings = (_answerBytes < MaxRoundAnswerBytes ? questions : Questions.None).Answer(now, answerer, value);
+        var findings = (_answerBytes < MaxRoundAnswerBytes ? questions : ReadQueries.None).Answer(now, answerer, value);
         _answerBytes += findings.SizeHint;
         return findings;
     }

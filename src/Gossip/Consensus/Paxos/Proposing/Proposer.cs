@@ -19,7 +19,7 @@ internal sealed class Proposer
     // Every part has a field here, because the model checker of the tests compares proposers by these fields (see its ProposerFields).
     private readonly ProposerState _state;
     private readonly ChangeQueue _queue;
-    private readonly Rivals _rivals;
+    private readonly RivalProposers _rivals;
     private readonly VoterChange _voterChange;
     private readonly BatchBuilder _batches;
     private readonly AcceptorProgress _progress;
@@ -35,7 +35,7 @@ internal sealed class Proposer
         _maintenance = maintenance;
         _state = new ProposerState(timing, outbox);
         _queue = new ChangeQueue(outbox);
-        _rivals = new Rivals(self, timing, random);
+        _rivals = new RivalProposers(self, timing, random);
         _voterChange = new VoterChange(_state, timing, outbox);
         _batches = new BatchBuilder(_state, timing, _queue, _voterChange, maintenance);
         _progress = new AcceptorProgress(_state);
@@ -71,17 +71,17 @@ internal sealed class Proposer
     /// <inheritdoc cref="AcceptPhase.RunningRound"/>
     public ValueDelta? RunningRound => _accept.RunningRound;
 
-    /// <inheritdoc cref="Rivals.Leader"/>
+    /// <inheritdoc cref="RivalProposers.Leader"/>
     public NodeInstance Leader => _rivals.Leader;
 
-    /// <inheritdoc cref="Rivals.LeaderSeenAt"/>
+    /// <inheritdoc cref="RivalProposers.LeaderSeenAt"/>
     public Instant LeaderSeenAt => _rivals.LeaderSeenAt;
 
     /// <summary>Tracks which acceptors are not answering this proposer.</summary>
     public AcceptorResponses Responses => _state.Responses;
 
-    /// <inheritdoc cref="Confirmations.Lags"/>
-    public ImmutableArray<VoterLag> Lags => _state.Confirmations.Lags;
+    /// <inheritdoc cref="AcceptorLagTracker.Lags"/>
+    public ImmutableArray<VoterLag> Lags => _state.AcceptorLagTracker.Lags;
 
     public bool IsReconfiguring => _voterChange.IsPlanned;
 
@@ -245,7 +245,7 @@ internal sealed class Proposer
         _rivals.OnPromiseSeen(now, promised);
     }
 
-    /// <inheritdoc cref="Rivals.OnRedirect"/>
+    /// <inheritdoc cref="RivalProposers.OnRedirect"/>
     public void OnRedirect(NodeId from, NodeInstance to) => _rivals.OnRedirect(from, to);
 
     /// <summary>Handles a node that cannot be reached. Once any acceptor has refused the ballot, the proposer does not wait for that node's answer.</summary>
@@ -281,7 +281,7 @@ internal sealed class Proposer
         _state.Now = now;
         if (IsLeading)
         {
-            _state.Confirmations.Check(now, _state.Configuration!.Acceptors, isPresent).ForEach(_accept.OfferAgain);
+            _state.AcceptorLagTracker.Check(now, _state.Configuration!.Acceptors, isPresent).ForEach(_accept.OfferAgain);
         }
     }
 
@@ -383,11 +383,11 @@ internal sealed class Proposer
     {
         if (reply is Accepted && _state.Configuration?.Contains(reply.From) == true)
         {
-            _state.Confirmations.OnAccepted(reply.From, reply.Tag);
+            _state.AcceptorLagTracker.OnAccepted(reply.From, reply.Tag);
         }
         else if (reply is Rejected rejected && rejected.Promised > _state.Ballot)
         {
-            _state.Confirmations.Reset(); // that voter follows another proposer
+            _state.AcceptorLagTracker.Reset(); // that voter follows another proposer
         }
     }
 

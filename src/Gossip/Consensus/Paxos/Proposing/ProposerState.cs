@@ -35,7 +35,7 @@ internal sealed class ProposerState(ProposerTiming timing, ProposerOutbox outbox
 
     public AcceptorResponses Responses { get; } = new();
 
-    public Confirmations Confirmations { get; } = new();
+    public AcceptorLagTracker AcceptorLagTracker { get; } = new();
 
     public ulong TakeTag() => ++_lastTag;
 
@@ -57,7 +57,7 @@ internal sealed class ProposerState(ProposerTiming timing, ProposerOutbox outbox
     /// <summary>Stops proposing. A running round may still be decided.</summary>
     public void StopProposing()
     {
-        Confirmations.Reset();
+        AcceptorLagTracker.Reset();
         Enter(ProposerPhase.Idle);
         ResendAt = Instant.Never;
     }

@@ -29,7 +29,7 @@ internal sealed class ProposerStateMachine(
     InstallPhase install,
     ChangeQueue queue,
     VoterChange voterChange,
-    Rivals rivals,
+    RivalProposers rivals,
     IRegisterMaintenance? maintenance)
 {
     /// <summary>Twice the longest supported round trip.</summary>
@@ -210,7 +210,7 @@ internal sealed class ProposerStateMachine(
     }
 
     /// <summary>Makes this proposer the coordinator, after enough acceptors have promised.</summary>
-    private void OnPrepared(Ballot highestAccepted, RoundNote? note)
+    private void OnPrepared(Ballot highestAccepted, RoundMetadata? note)
     {
         rivals.OnElected();
         accept.OnPrepared(prepare);

@@ -117,7 +117,7 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     }
 
     /// <summary>Copies the content of the lost register, if any, into the first value of its successor. Returns false if the state refuses it.</summary>
-    public bool TryInherit(Evaluation evaluation)
+    public bool TryInherit(BatchEvaluator evaluation)
     {
         if (_successorContent is not { } content)
         {

@@ -20,14 +20,14 @@ internal interface IRegisterMaintenance
     /// </summary>
     /// <param name="now">The time.</param>
     /// <param name="note">The note of the latest round, or null if it is not known.</param>
-    void OnBecameCoordinator(Instant now, RoundNote? note);
+    void OnBecameCoordinator(Instant now, RoundMetadata? note);
 
     /// <summary>Called when another coordinator has replaced this one, so that no large state stays in memory.</summary>
     void OnReplaced()
     {
     }
 
-    /// <summary>Creates the body of the <see cref="RoundNote"/> for the round that is starting, or returns an empty buffer.</summary>
+    /// <summary>Creates the body of the <see cref="RoundMetadata"/> for the round that is starting, or returns an empty buffer.</summary>
     ReadOnlyMemory<byte> CreateNote(Instant now);
 
     /// <summary>Does the work that is due at the given time.</summary>

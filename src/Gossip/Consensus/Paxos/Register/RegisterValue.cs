@@ -86,7 +86,7 @@ internal sealed partial class RegisterValue
     /// <summary>Applies a batch. Returns null if the batch was created for a different value.</summary>
     public RegisterValue? Apply(Batch batch)
     {
-        var evaluation = new Evaluation(this);
+        var evaluation = new BatchEvaluator(this);
         return evaluation.TryReplay(batch) ? evaluation.Value(batch) : null;
     }
 

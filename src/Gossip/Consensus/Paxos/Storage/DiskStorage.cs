@@ -35,7 +35,7 @@ internal sealed class DiskStorage : IAcceptorStorage
     /// <inheritdoc cref="StorageRecovery.Damage"/>
     public StorageDamage? Damage { get; private init; }
 
-    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStorage"/>
+    /// <inheritdoc cref="PaxosSetup.ReplacesDamagedStorage"/>
     public bool ReplacesDamaged => _directory.Identity.ReplacesDamaged;
 
     public bool IsDurable => true;

@@ -9,7 +9,7 @@ internal sealed class ReplicaFiles : IDisposable
 {
     private readonly StorageDirectory _directory;
     private readonly RecordFormat _format;
-    private readonly FlushMark _mark;
+    private readonly FlushWatermark _mark;
     private readonly long _minLogBytes;
     private LogFile _log;
     private FileList? _files; // null in a directory of version 1
@@ -21,7 +21,7 @@ internal sealed class ReplicaFiles : IDisposable
         _format = format;
         _minLogBytes = minLogBytes;
         Checkpoints = new CheckpointWriter(directory, format);
-        _mark = new FlushMark(directory);
+        _mark = new FlushWatermark(directory);
         _files = contents.Files;
         _checkpointBytes = contents.CheckpointBytes;
         _log = new LogFile(directory, directory.OpenLog(contents.Log.Number), contents.Log, contents.Sequence);

@@ -33,7 +33,7 @@ internal sealed partial record ReplicaIdentity(
     /// <summary>The same layout, after the store has held events.</summary>
     public const int QueuesVersion = 3;
 
-    /// <inheritdoc cref="AgreementSetup.ReplacesDamagedStorage"/>
+    /// <inheritdoc cref="PaxosSetup.ReplacesDamagedStorage"/>
     [Field(40)]
     public bool ReplacesDamaged { get; init; }
 

@@ -123,7 +123,7 @@ internal sealed class StorageDirectory : IDisposable
     {
         var folder = Path.Combine(_path, $"damaged-{Identity.ReplicaId:N}");
         DurableFile.CreateDirectory(folder);
-        string[] patterns = [IdentityFile.Name, CheckpointName + "*", LogPrefix + "*", FlushMark.FileName];
+        string[] patterns = [IdentityFile.Name, CheckpointName + "*", LogPrefix + "*", FlushWatermark.FileName];
         foreach (var file in patterns.SelectMany(pattern => Directory.GetFiles(_path, pattern)))
         {
             var copy = Path.Combine(folder, Path.GetFileName(file));
@@ -140,7 +140,7 @@ internal sealed class StorageDirectory : IDisposable
     /// <summary>Gets a number above those of all logs and numbered checkpoints.</summary>
     public long GetUnusedNumber() => ListNumbered().Select(static file => file.Number).DefaultIfEmpty().Max() + 1;
 
-    /// <summary>Allows an automatic recovery without the damaged replica. See <see cref="AgreementSetup.ReplacesDamagedStorage"/>.</summary>
+    /// <summary>Allows an automatic recovery without the damaged replica. See <see cref="PaxosSetup.ReplacesDamagedStorage"/>.</summary>
     public void GiveUpDamaged() => WriteIdentity(Identity with { ReplacesDamaged = false });
 
     /// <summary>Stores the number of times that the replica has been opened. Call it after the contents have been recovered or created.</summary>

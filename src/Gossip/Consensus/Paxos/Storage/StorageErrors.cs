@@ -7,7 +7,7 @@ internal static class StorageErrors
 {
     public static TableStoreException Unwritable(string path, Exception inner) => new(
         TableStoreFailure.Unwritable,
-        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. {DiskAdvice.For(path, inner)} {DataLoss.OfDirectory}.",
+        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. {DiskErrorHints.For(path, inner)} {DataLoss.OfDirectory}.",
         inner);
 
     public static TableStoreException Damaged(string path, string file, string problem, bool isOnlyLastWrite = false) => new(

@@ -47,7 +47,7 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
     {
         var folder = directory.SetAside(newId);
         Damage = damage with { Folder = folder, IsOnlyLastWrite = damage.IsOnlyLastWrite && intact.KnowsRegister };
-        var log = new StoredFile(directory.GetUnusedNumber(), FlushMark.Read(directory) ?? 0, 0);
+        var log = new StoredFile(directory.GetUnusedNumber(), FlushWatermark.Read(directory) ?? 0, 0);
         directory.WriteLog(log.Number, []);
         var replacement = Acceptor.Restore(intact.Self with { ReplicaId = newId }, [StorageDamage.Salvage(intact)]);
         return new StorageContents(replacement, Files: null, CheckpointBytes: 0, log, log.Sequence);
@@ -166,7 +166,7 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
     private LogEnd ReplayCurrent(Acceptor acceptor, FileStream file, long sequence)
     {
         var end = Replay(acceptor, file, file.Length, sequence);
-        var flushed = FlushMark.Read(directory);
+        var flushed = FlushWatermark.Read(directory);
         var name = Path.GetFileName(file.Name);
         if (flushed > end.Sequence || end.ExceedsOneFrame)
         {

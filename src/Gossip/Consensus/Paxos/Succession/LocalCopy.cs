@@ -3,14 +3,14 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>Describes this node's latest copy of a register, from which a successor can start. Pure (no I/O or clocks).</summary>
-internal sealed class LocalCopy(AgreementContext context)
+internal sealed class LocalCopy(PaxosContext context)
 {
     private RegisterValue? _currentCopy;
     private Instant _currentCopySince;
     private long _maxHeight;
     private ulong _lastSearchTag;
 
-    /// <summary>The copy that <see cref="CopyRescue"/> has fetched from another member, or null.</summary>
+    /// <summary>The copy that <see cref="ReplicaRescue"/> has fetched from another member, or null.</summary>
     public RegisterCopy? Rescued { get; set; }
 
     /// <summary>Records a height (version number) of the state that a member has reported.</summary>

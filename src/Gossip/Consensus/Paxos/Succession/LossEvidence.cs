@@ -3,14 +3,14 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>Collects the evidence that the voters of one register are lost, by the node's <see cref="LossProof"/>. Pure (no I/O or clocks).</summary>
-internal sealed class LossEvidence(AgreementContext context)
+internal sealed class LossEvidence(PaxosContext context)
 {
-    private readonly HeldSince _proven = new();
+    private readonly ConditionTimer _proven = new();
     private Guid _incarnation;
 
-    public EndedProcesses Ended { get; } = new(context);
+    public ProcessExitProof Ended { get; } = new(context);
 
-    public EarlierDeaths Earlier { get; } = new(context);
+    public DeadMemberHistory Earlier { get; } = new(context);
 
     public QuorumLoss Assess(Instant now, Configuration voters)
     {

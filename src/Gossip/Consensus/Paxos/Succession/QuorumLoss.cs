@@ -5,7 +5,7 @@ namespace Gossip.Paxos;
 /// <summary>
 /// Determines whether a register can never decide again, because a majority of its current acceptors is lost for good. Only an acceptor's own node can prove
 /// that the acceptor is lost. The node does so by reporting a different replica id, or by leaving while its storage is only in memory. A node that is merely
-/// unreachable proves nothing, but see <see cref="EndedProcesses"/> and <see cref="UnlistedVoters"/>. Pure (no I/O or clocks).
+/// unreachable proves nothing, but see <see cref="ProcessExitProof"/> and <see cref="UnlistedVoters"/>. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="Lost">The acceptors that are provably lost.</param>
 /// <param name="IsProven">Whether the provably lost acceptors are a majority.</param>
@@ -16,7 +16,7 @@ namespace Gossip.Paxos;
 /// <param name="Unreachable">
 /// The unreachable nodes that are able to vote. They may be on a newer list of acceptors that this node does not know of. Empty unless the loss is proven.
 /// </param>
-internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven, bool IsSuspected, ImmutableArray<AgreementPeer> Unreachable)
+internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven, bool IsSuspected, ImmutableArray<PaxosPeer> Unreachable)
 {
     public static QuorumLoss None { get; } = new([], IsProven: false, IsSuspected: false, []);
 
@@ -27,14 +27,14 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
     public bool HasVotedForSuccessor { get; init; }
 
     /// <summary>A present member that is still opening its storage, which may have the latest copy or a newer list of acceptors.</summary>
-    public AgreementPeer? Opening { get; init; }
+    public PaxosPeer? Opening { get; init; }
 
     /// <summary>Assesses the loss from what this node knows.</summary>
     public static QuorumLoss Assess(
         Configuration configuration,
         Guid incarnation,
         AcceptorId self,
-        IReadOnlyDictionary<NodeId, AgreementPeer> peers,
+        IReadOnlyDictionary<NodeId, PaxosPeer> peers,
         Func<AcceptorId, bool>? isUnlisted = null)
     {
         ImmutableArray<AcceptorId> lost =
@@ -47,11 +47,11 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
             Opening = holders.Find(static peer => peer is { IsPresent: true, Notice: null }),
         };
 
-        bool MayHaveCopy(AgreementPeer peer) => peer.Notice is { } notice
+        bool MayHaveCopy(PaxosPeer peer) => peer.Notice is { } notice
             ? notice.OffersVote && !peer.HasLeftWithoutStorage && isUnlisted?.Invoke(new(peer.Id, notice.ReplicaId)) != true
             : peer.MayHaveUnopenedCopy(configuration);
 
-        bool IsLost(AcceptorId voter, Func<AgreementPeer, bool> showsLoss)
+        bool IsLost(AcceptorId voter, Func<PaxosPeer, bool> showsLoss)
         {
             if (voter.Node == self.Node)
             {
@@ -67,11 +67,11 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
     /// Whether a majority of the acceptors is present and votes in the register of <paramref name="historyId"/>. An acceptor does not count if it has withdrawn
     /// its offer to vote. It does so when it is leaving, when its storage has failed, or when it votes for a register that replaces this one.
     /// </summary>
-    public static bool IsQuorate(Configuration configuration, HistoryId historyId, AcceptorId self, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+    public static bool IsQuorate(Configuration configuration, HistoryId historyId, AcceptorId self, IReadOnlyDictionary<NodeId, PaxosPeer> peers) =>
         configuration.Acceptors.Count(voter => voter == self || Serves(voter, historyId, peers)) >= configuration.Majority;
 
     /// <summary>Whether an acceptor of another node is present and votes in the register of <paramref name="historyId"/>.</summary>
-    public static bool Serves(AcceptorId voter, HistoryId historyId, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+    public static bool Serves(AcceptorId voter, HistoryId historyId, IReadOnlyDictionary<NodeId, PaxosPeer> peers) =>
         peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { OffersVote: true } notice }
         && notice.ReplicaId == voter.ReplicaId
         && notice.HistoryId.Incarnation == historyId.Incarnation;

@@ -32,9 +32,9 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     public long Height { get; private set; } = own.Height;
 
     /// <summary>A member that has not answered yet, or has not sent its value. Null if there is none.</summary>
-    public AgreementPeer? Awaited { get; private set; }
+    public PaxosPeer? Awaited { get; private set; }
 
-    public static string DescribeAwaited(AgreementPeer peer, string register) =>
+    public static string DescribeAwaited(PaxosPeer peer, string register) =>
         $"{peer} {(peer.Notice is null ? "is still opening" : "has not sent its copy of")} the {register}, and may have the latest data. "
         + "Wait for it, or stop that node if it is stuck";
 
@@ -68,7 +68,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     /// The latest copy with its value, or an answer without a value if no member has a copy. Null while the search is in progress, and whenever
     /// <paramref name="fetch"/> is false.
     /// </returns>
-    public RegisterCopy? Update(Instant now, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests, bool fetch)
+    public RegisterCopy? Update(Instant now, IReadOnlyCollection<PaxosPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests, bool fetch)
     {
         _deadline = Instant.Min(_deadline, now + timing.CopyTimeout);
         var isDue = now >= _retryAt;
@@ -90,11 +90,11 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         return fetch && hasEnoughAnswers ? Fetch(now, isDue, peers, requests) : null;
     }
 
-    private bool MustAnswer(AgreementPeer peer) => peer.IsPresent && (peer.Notice is not null || peer.MayHaveUnopenedCopy(voters));
+    private bool MustAnswer(PaxosPeer peer) => peer.IsPresent && (peer.Notice is not null || peer.MayHaveUnopenedCopy(voters));
 
-    private bool MaySkip(AgreementPeer peer) => _skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id);
+    private bool MaySkip(PaxosPeer peer) => _skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id);
 
-    private RegisterCopy? Fetch(Instant now, bool isDue, IReadOnlyCollection<AgreementPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)
+    private RegisterCopy? Fetch(Instant now, bool isDue, IReadOnlyCollection<PaxosPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)
     {
         var copies = Copies;
         var latest = copies[0];

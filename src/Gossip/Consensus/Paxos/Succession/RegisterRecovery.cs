@@ -7,29 +7,30 @@ namespace Gossip.Paxos;
 /// Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>
-/// Three searches for copies can run at once: for a successor, for an operator (<see cref="CopySurvey"/>), and as a precaution (<see cref="CopyRescue"/>).
+/// Three searches for copies can run at once: for a successor, for an operator (<see cref="ReplicaSurvey"/>), and as a precaution
+/// (<see cref="ReplicaRescue"/>).
 /// </remarks>
 internal sealed class RegisterRecovery
 {
-    private readonly AgreementContext _context;
+    private readonly PaxosContext _context;
     private readonly EpochFollower _follower;
-    private readonly CopySurvey _survey;
+    private readonly ReplicaSurvey _survey;
 
-    public RegisterRecovery(AgreementContext context, EpochFollower follower)
+    public RegisterRecovery(PaxosContext context, EpochFollower follower)
     {
         _context = context;
         _follower = follower;
         LocalCopy = new LocalCopy(context);
-        Rescue = new CopyRescue(context, LocalCopy);
+        Rescue = new ReplicaRescue(context, LocalCopy);
         Bootstrapper = new Bootstrapper(context, follower, LocalCopy);
-        _survey = new CopySurvey(context, LocalCopy);
+        _survey = new ReplicaSurvey(context, LocalCopy);
     }
 
     public Bootstrapper Bootstrapper { get; }
 
     public LocalCopy LocalCopy { get; }
 
-    public CopyRescue Rescue { get; }
+    public ReplicaRescue Rescue { get; }
 
     public bool NeedsPeriodicCheck => Bootstrapper.NeedsPeriodicCheck || _survey.Search is not null || Rescue.IsActive;
 

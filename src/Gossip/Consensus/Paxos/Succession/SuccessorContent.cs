@@ -11,7 +11,7 @@ internal sealed record SuccessorContent(Sessions Sessions, ReadOnlyMemory<byte> 
     public IRegisterState? LargeState { get; init; }
 
     /// <summary>Starts from a copy, above the greatest height (version number) that any member has seen.</summary>
-    public static SuccessorContent From(RegisterCopy copy, long height, AgreementSetup setup, VoterLag? lag = null)
+    public static SuccessorContent From(RegisterCopy copy, long height, PaxosSetup setup, VoterLag? lag = null)
     {
         var state = copy.Value?.State ?? setup.Format.Empty;
         var origin = copy.Register.Epoch > 0 ? $"epoch {copy.Register.Epoch}" : $"the earlier {setup.Name} {copy.Value?.HistoryId}";

@@ -44,7 +44,7 @@ internal sealed class StateDownload(
     public FetchChunk CreateRequest() => new(Target, _index == 0 ? [.. bases.Select(static basis => basis.Position)] : [], _index) { Tag = tag };
 
     /// <summary>Whether a chunk is the next one, or a refusal, and not a late duplicate.</summary>
-    public bool Awaits(StateChunk chunk) => chunk.Tag == tag && (chunk.Index == _index || chunk.Target == Position.None);
+    public bool BootstrapWait(StateChunk chunk) => chunk.Tag == tag && (chunk.Index == _index || chunk.Target == Position.None);
 
     /// <summary>Adds the next chunk. Returns false if the transfer has failed.</summary>
     public bool TryAdd(Instant now, StateChunk chunk)

@@ -4,7 +4,7 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>Holds back messages whose large states this node lacks, and fetches those states, one at a time. Pure (no I/O or clocks).</summary>
-internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(Position Position, IRegisterState State)>> getOwnStates)
+internal sealed class StateReceiver(PaxosContext context, Func<IEnumerable<(Position Position, IRegisterState State)>> getOwnStates)
 {
     private const int MaxWaiting = 32;
 
@@ -42,7 +42,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
     /// <summary>Handles a chunk. Returns the messages that waited for the state that it completes, if any. Returns null if the chunk is of no use.</summary>
     public List<(NodeInstance From, object Message)>? OnChunk(Instant now, NodeId from, StateChunk chunk)
     {
-        if (_download is not { } download || download.Sender != from || !download.Awaits(chunk))
+        if (_download is not { } download || download.Sender != from || !download.BootstrapWait(chunk))
         {
             return null;
         }
@@ -118,7 +118,7 @@ internal sealed class StateReceiver(AgreementContext context, Func<IEnumerable<(
             var sender = context.Peers.GetValueOrDefault(download.Sender)?.ToString() ?? $"{download.Sender}";
             var time = now - download.StartedAt;
             var text = string.Create(CultureInfo.InvariantCulture, $"{download.Bytes} bytes from {sender} in {time.TotalSeconds:0.0} s");
-            context.Report(AgreementEventKind.Transferred, text);
+            context.Report(PaxosEventKind.Transferred, text);
         }
 
         _download = null;

@@ -17,22 +17,22 @@ internal sealed class StateTransfer
 
     private const int MaxSenders = 32;
 
-    private readonly AgreementContext _context;
+    private readonly PaxosContext _context;
     private readonly TransferTiming _timing;
     private readonly Dictionary<NodeId, StateSender> _senders = [];
     private readonly RecentStates _recent = new(MaxRecent);
     private readonly StateReceiver _receiver;
-    private readonly LastVotes _votes;
+    private readonly VoterStateCache _votes;
     private RegisterValue? _accepted;
     private (RegisterValue? Value, Instant Until) _staged;
     private Instant _cleanUpAt = Instant.Never;
 
-    public StateTransfer(AgreementContext context)
+    public StateTransfer(PaxosContext context)
     {
         _context = context;
         _timing = context.Setup.TransferTiming;
         _receiver = new StateReceiver(context, GetOwnStates);
-        _votes = new LastVotes(_timing.VoterRetention);
+        _votes = new VoterStateCache(_timing.VoterRetention);
     }
 
     public Instant NextDeadline => Instant.Min(_receiver.NextDeadline, _cleanUpAt);

@@ -11,7 +11,7 @@ namespace Gossip.Paxos;
 /// The receiver rebuilds the value and checks its digest, so Paxos sees the original message. Batches are much shorter than a <see cref="StateTransfer"/>,
 /// which always sends all locks and the history for watches.
 /// </remarks>
-internal sealed class ValueDifferences(AgreementContext context)
+internal sealed class ValueDifferences(PaxosContext context)
 {
     /// <summary>The number of the acceptor's values that are kept. A takeover leaves a voter with one or two that were never chosen.</summary>
     private const int MaxValues = 8;

@@ -6,7 +6,7 @@ namespace Gossip.Paxos;
 /// Tracks the turns that callers on this node are waiting for or hold. A turn lets one caller at a time read and then write (see <see cref="TurnQueue"/>). A
 /// caller whose deadline passes continues without a turn. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class PendingTurns(NodeInstance self, AgreementOutbox outbox)
+internal sealed class PendingTurns(NodeInstance self, PaxosOutbox outbox)
 {
     /// <summary>
     /// How long a voter is skipped after a request could not reach it. Gossip may still show that voter as alive, if only its link to this node is cut. Each

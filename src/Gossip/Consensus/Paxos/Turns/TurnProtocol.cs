@@ -6,7 +6,7 @@ namespace Gossip.Paxos;
 /// Both sides of <see cref="ITableClient.TakeTurnAsync"/>. A turn is an advisory write permit: <see cref="PendingTurns"/> requests it, and the
 /// <see cref="TurnQueue"/> of one voter grants it. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class TurnProtocol(AgreementContext context)
+internal sealed class TurnProtocol(PaxosContext context)
 {
     private readonly TurnQueue _queue = new(context.Outbox);
     private readonly PendingTurns _pending = new(context.Setup.Self, context.Outbox);

@@ -9,7 +9,7 @@ namespace Gossip.Paxos;
 /// an empty queue, and a caller may write without a turn. Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>Without turns, the last successful writer has an advantage: it learns of the new version one round earlier than writers on other nodes.</remarks>
-internal sealed class TurnQueue(AgreementOutbox outbox)
+internal sealed class TurnQueue(PaxosOutbox outbox)
 {
     /// <summary>The longest time a turn can last. A read and a write usually take a few milliseconds, but can take this long on a bad network.</summary>
     public static readonly TimeSpan MaxTurnDuration = TimeSpan.FromMilliseconds(250);

@@ -6,7 +6,7 @@ namespace Gossip.Paxos;
 /// Makes a voter take over as the coordinator (the leading proposer) when one is needed although no caller writes: to change the voters, or to expire
 /// leases. It does so by requesting a round without changes. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class CoordinatorTakeover(AgreementContext context)
+internal sealed class CoordinatorTakeover(PaxosContext context)
 {
     /// <summary>The ticket of the requests for a round. No caller waits for their results.</summary>
     public static readonly Ticket InternalTicket = new(-1);

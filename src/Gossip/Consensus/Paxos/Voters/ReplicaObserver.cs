@@ -17,7 +17,7 @@ internal sealed class ReplicaObserver
     public ImmutableArray<ReplicaObservation> Observations { get; private set; } = [];
 
     /// <summary>Updates the observations from the notices that the members announce by gossip.</summary>
-    public void Update(IReadOnlyDictionary<NodeId, AgreementPeer> peers, Configuration? configuration)
+    public void Update(IReadOnlyDictionary<NodeId, PaxosPeer> peers, Configuration? configuration)
     {
         foreach (var peer in peers.Values)
         {
@@ -46,11 +46,11 @@ internal sealed class ReplicaObserver
     }
 
     /// <summary>Finds a member that has seen another copy of this node's storage in use.</summary>
-    public static AgreementPeer? FindWitness(IEnumerable<AgreementPeer> peers, AgreementSetup setup)
+    public static PaxosPeer? FindWitness(IEnumerable<PaxosPeer> peers, PaxosSetup setup)
     {
         return setup.IsDurable ? peers.FirstOrDefault(IsWitness) : null;
 
-        bool IsWitness(AgreementPeer peer) => peer is { IsPresent: true, Notice: { } notice } && notice.ReplicaObservations.Any(ProvesOutdated);
+        bool IsWitness(PaxosPeer peer) => peer is { IsPresent: true, Notice: { } notice } && notice.ReplicaObservations.Any(ProvesOutdated);
 
         bool ProvesOutdated(ReplicaObservation seen) => seen.ProvesOutdated(setup.Acceptor.ReplicaId, setup.OpenCount, setup.Self.Generation);
     }

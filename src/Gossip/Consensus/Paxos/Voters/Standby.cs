@@ -10,7 +10,7 @@ namespace Gossip.Paxos;
 /// The standby asks one voter for changes with ordinary queries, which all library versions answer. Writes do not wait for the standby. A single voter is a
 /// majority, so each value that it reports is chosen. One of several voters may report a value that never will be.
 /// </remarks>
-internal sealed class Standby(AgreementContext context)
+internal sealed class Standby(PaxosContext context)
 {
     /// <summary>
     /// The tag of the standby's queries. It lies above the proposer's tags, and below those of <see cref="ShutdownQuorumCheck"/> and of reads.

@@ -4,11 +4,11 @@ namespace Gossip.Paxos;
 
 /// <summary>Shuts the node down without leaving the register short of a majority of its voters, or of its last copy. Pure (no I/O or clocks).</summary>
 /// <remarks>
-/// A node without a vote, or whose vote no other node can take, stops once its copy is safe (<see cref="CopyRescue"/>). A voter with a data directory stops as
-/// a voter if a majority stays (<see cref="ShutdownQuorumCheck"/>). Any other voter asks to be replaced, and waits. If that would leave fewer than
+/// A node without a vote, or whose vote no other node can take, stops once its copy is safe (<see cref="ReplicaRescue"/>). A voter with a data directory stops
+/// as a voter if a majority stays (<see cref="ShutdownQuorumCheck"/>). Any other voter asks to be replaced, and waits. If that would leave fewer than
 /// <see cref="VoterSelection.GetMinVoters"/>, it stops as a voter too.
 /// </remarks>
-internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
+internal sealed class VoterHandover(PaxosContext context, ReplicaRescue rescue)
 {
     private ShutdownQuorumCheck _quorumCheck = new(context.Setup.VoterTiming);
     private Phase _phase;
@@ -160,7 +160,7 @@ internal sealed class VoterHandover(AgreementContext context, CopyRescue rescue)
     /// </summary>
     private bool HasOtherCandidate(Instant now) => now < _votersExpectedUntil || context.Peers.Values.Any(peer => MayBeCandidate(now, peer));
 
-    private bool MayBeCandidate(Instant now, AgreementPeer peer) => peer switch
+    private bool MayBeCandidate(Instant now, PaxosPeer peer) => peer switch
     {
         { IsPresent: false } => false,
         { Notice.IsDurable: false } when context.Setup.IsDurable => false,

@@ -11,7 +11,7 @@ namespace Gossip.Paxos;
 internal readonly partial record struct VoterLag([Field(1)] AcceptorId Voter, [Field(2)] long Changes, [Field(3)] TimeSpan Time)
 {
     /// <summary>Finds what any of some notices says about a voter.</summary>
-    public static VoterLag? Find(AcceptorId voter, Guid register, IEnumerable<AgreementNotice?> notices) => notices
+    public static VoterLag? Find(AcceptorId voter, Guid register, IEnumerable<PaxosAnnouncement?> notices) => notices
         .Where(notice => notice?.HistoryId.Incarnation == register)
         .SelectMany(static notice => notice!.Lags)
         .Where(lag => lag.Voter == voter)

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>Owns the parts that decide which nodes vote, and tells them of the members and of this node's own ability to vote. Pure.</summary>
-internal sealed class VoterManager(AgreementContext context, VoterMonitor monitor, CopyRescue rescue)
+internal sealed class VoterManager(PaxosContext context, VoterMonitor monitor, ReplicaRescue rescue)
 {
     public VoterMonitor Monitor { get; } = monitor;
 
@@ -52,7 +52,7 @@ internal sealed class VoterManager(AgreementContext context, VoterMonitor monito
             return null;
         }
 
-        context.Report(AgreementEventKind.StoreSuperseded, $"{witness}");
+        context.Report(PaxosEventKind.StoreSuperseded, $"{witness}");
         return "another copy of this node's data directory has been used since. Move this node's directory away, and restart the node with an empty one. "
             + DataLoss.OfDirectory;
     }

@@ -5,7 +5,7 @@ namespace Gossip.Paxos;
 /// <summary>
 /// Replaces failed voters. It probes those that may have failed, and has the coordinator apply the choice of <see cref="VoterSelection"/>. Pure.
 /// </summary>
-internal sealed class VoterMonitor(AgreementContext context)
+internal sealed class VoterMonitor(PaxosContext context)
 {
     private readonly CoordinatorTakeover _takeover = new(context);
 
@@ -31,7 +31,7 @@ internal sealed class VoterMonitor(AgreementContext context)
             return;
         }
 
-        context.Selection.Departures.Remove(removal.Voter.Node, now);
+        context.Selection.DepartureTracker.Remove(removal.Voter.Node, now);
         context.CheckBy(now);
 
         // Only the voters have received the request, and the coordinator need not be one of them.
@@ -50,8 +50,8 @@ internal sealed class VoterMonitor(AgreementContext context)
     public void OnUnreachable(Instant now, NodeId node) => _takeover.OnUnreachable(now, node);
 
     /// <summary>Forgets what would make returning members look failed: the requests that they missed, and that they ran with other storage.</summary>
-    /// <param name="view">The new view, before it replaces <see cref="AgreementContext.Peers"/>.</param>
-    public void ResetReturningPeers(List<AgreementPeer> view)
+    /// <param name="view">The new view, before it replaces <see cref="PaxosContext.Peers"/>.</param>
+    public void ResetReturningPeers(List<PaxosPeer> view)
     {
         foreach (var peer in view)
         {
@@ -80,7 +80,7 @@ internal sealed class VoterMonitor(AgreementContext context)
         || context.Configuration?.Contains(acceptor) == true
         || context.Peers.GetValueOrDefault(acceptor.Node)?.Notice?.ReplicaId == acceptor.ReplicaId);
 
-    public void CheckVoters(Instant now, Configuration configuration, AgreementNotice ownNotice)
+    public void CheckVoters(Instant now, Configuration configuration, PaxosAnnouncement ownNotice)
     {
         foreach (var voter in configuration.Acceptors)
         {
@@ -108,7 +108,7 @@ internal sealed class VoterMonitor(AgreementContext context)
         }
         else if (context.Proposer.Register == context.Client.Register && context.Proposer.TryReconfigure(now, voters))
         {
-            context.Report(AgreementEventKind.Reconfiguring, AcceptorId.Describe(voters));
+            context.Report(PaxosEventKind.Reconfiguring, AcceptorId.Describe(voters));
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class VoterMonitor(AgreementContext context)
     {
         if (context.Peers.GetValueOrDefault(voter.Node) is { IsPresent: false } absent)
         {
-            return Departures.NeedsProof(absent);
+            return DepartureTracker.NeedsProof(absent);
         }
 
         return context.Proposer.IsLeading && context.Proposer.Responses.IsSilent(voter, now, context.Setup.VoterTiming.SilenceTimeout / 2);

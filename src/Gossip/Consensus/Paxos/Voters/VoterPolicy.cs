@@ -35,7 +35,7 @@ internal static class VoterPolicy
 
     /// <summary>Chooses the first voters of a register. Returns null if there is no candidate.</summary>
     /// <param name="candidates">All nodes that are able to vote now.</param>
-    /// <param name="isBeyondLoopback">See <see cref="AgreementSetup.IsBeyondLoopback"/>.</param>
+    /// <param name="isBeyondLoopback">See <see cref="PaxosSetup.IsBeyondLoopback"/>.</param>
     public static ImmutableArray<AcceptorId>? ChooseFirst(IReadOnlyCollection<VoterCandidate> candidates, bool isBeyondLoopback = false)
     {
         var onDisks = candidates.Where(static candidate => candidate.IsDurable).ToList();
@@ -75,7 +75,7 @@ internal static class VoterPolicy
 
         if (rules.Spreads)
         {
-            next = VoterSpread.Improve(next, current, candidates);
+            next = VoterBalancer.Improve(next, current, candidates);
         }
 
         return IsUsable(next) && !IsCurrent(next) ? Configuration.Of(current.Epoch, next).Acceptors : null;
@@ -165,7 +165,7 @@ internal readonly record struct VoterRules(bool Spreads = false, int MinVoters =
 /// <param name="Zone">The node's failure domain. Voters are spread over zones.</param>
 /// <param name="IsBootstrapNode">Whether the node is a configured bootstrap node. Such nodes are likely to be permanent.</param>
 /// <param name="IsDurable">Whether the node's storage outlives the process.</param>
-/// <param name="IsPreferred">Whether the node becomes a voter even in place of a serving voter. See <see cref="AgreementSetup.PreferredVoters"/>.</param>
+/// <param name="IsPreferred">Whether the node becomes a voter even in place of a serving voter. See <see cref="PaxosSetup.PreferredVoters"/>.</param>
 internal sealed record VoterCandidate(AcceptorId Acceptor, string Zone, bool IsBootstrapNode, bool IsDurable, bool IsPreferred = false)
 {
     /// <summary>The address that the node advertises. Its IP address stands for the node's machine.</summary>

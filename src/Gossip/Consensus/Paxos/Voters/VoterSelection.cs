@@ -7,16 +7,16 @@ namespace Gossip.Paxos;
 /// Assesses the voters from their replies and from the notices that they announce by gossip, and chooses the next voters. Every voter runs this selection, but
 /// only the coordinator applies the result. Pure (no I/O or clocks).
 /// </summary>
-internal sealed class VoterSelection(AgreementSetup setup)
+internal sealed class VoterSelection(PaxosSetup setup)
 {
     private readonly VoterHealth _health = new();
 
-    public Departures Departures { get; } = new(setup.VoterTiming, setup.LeftVoters);
+    public DepartureTracker DepartureTracker { get; } = new(setup.VoterTiming, setup.LeftVoters);
 
     /// <summary>Whether the node is about to stop, and should be replaced as a voter.</summary>
     public bool IsLeaving { get; set; }
 
-    /// <inheritdoc cref="AgreementPeer.HasAnnouncedStop"/>
+    /// <inheritdoc cref="PaxosPeer.HasAnnouncedStop"/>
     public bool HasAnnouncedStop { get; set; }
 
     /// <summary>Whether the storage of this node failed, so that it does not vote.</summary>
@@ -30,7 +30,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
     public bool OffersVote => !HasWithdrawn && !HasStorageFailed && ListingState != ListingState.Barred;
 
     /// <summary>Gets the number of voters below which no stop reduces them. Nodes with disks keep their votes unless one of them stays.</summary>
-    public int GetMinVoters(Configuration voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    public int GetMinVoters(Configuration voters, IReadOnlyDictionary<NodeId, PaxosPeer> peers)
     {
         if (DoAllDisksStop(voters, peers))
         {
@@ -54,8 +54,8 @@ internal sealed class VoterSelection(AgreementSetup setup)
     public ImmutableArray<AcceptorId>? Choose(
         Instant now,
         Configuration configuration,
-        AgreementNotice ownNotice,
-        IReadOnlyDictionary<NodeId, AgreementPeer> peers,
+        PaxosAnnouncement ownNotice,
+        IReadOnlyDictionary<NodeId, PaxosPeer> peers,
         BootstrapList? bootstrapNodes,
         AcceptorResponses responses)
     {
@@ -94,7 +94,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
         RemoveCandidates(FindSparesThatMustWait(configuration, states, peers));
         var counted = onlyDisksVote ? peers.Where(static peer => peer.Value.Notice is not { IsDurable: false }).ToDictionary() : peers;
-        var remaining = Departures.CountRemaining(now, states, counted, self);
+        var remaining = DepartureTracker.CountRemaining(now, states, counted, self);
         if (preferred?.Acceptors.Length is { } size and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == size)
         {
             remaining = Math.Min(remaining ?? size, size); // the other register has seen a departure that this one may have missed
@@ -116,11 +116,11 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
         void RemoveCandidates(Predicate<VoterCandidate> unfit) => Array.ForEach([candidates, answering], list => list.RemoveAll(unfit));
 
-        AgreementNotice? NoticeOf(AcceptorId voter) => voter == setup.Acceptor ? ownNotice : peers.GetValueOrDefault(voter.Node)?.Notice;
+        PaxosAnnouncement? NoticeOf(AcceptorId voter) => voter == setup.Acceptor ? ownNotice : peers.GetValueOrDefault(voter.Node)?.Notice;
     }
 
     private Predicate<VoterCandidate> FindSparesThatMustWait(
-        Configuration voters, Dictionary<AcceptorId, VoterState> states, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+        Configuration voters, Dictionary<AcceptorId, VoterState> states, IReadOnlyDictionary<NodeId, PaxosPeer> peers)
     {
         if (voters.Acceptors is [var only] && states[only] == VoterState.Serving)
         {
@@ -140,17 +140,17 @@ internal sealed class VoterSelection(AgreementSetup setup)
         NodeEndpoint AddressOf(NodeId node) => node == setup.Acceptor.Node ? setup.Address : peers.GetValueOrDefault(node)?.Address ?? default;
     }
 
-    private bool DoAllDisksStop(Configuration voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    private bool DoAllDisksStop(Configuration voters, IReadOnlyDictionary<NodeId, PaxosPeer> peers)
     {
         var staysWithDisk = setup.MayVoteOnDisk && !HasAnnouncedStop;
         return setup.IsBeyondLoopback && HasVoterOnDisk(voters, peers) && !staysWithDisk && !peers.Values.Any(static peer => peer.StaysWithDisk);
     }
 
-    private bool HasVoterOnDisk(Configuration voters, IReadOnlyDictionary<NodeId, AgreementPeer> peers) =>
+    private bool HasVoterOnDisk(Configuration voters, IReadOnlyDictionary<NodeId, PaxosPeer> peers) =>
         voters.Acceptors.Any(voter => IsOnDisk(voter, peers) == true);
 
     /// <summary>Whether a voter's storage is a disk. Null if that is unknown, as after its node has restarted with other storage.</summary>
-    private bool? IsOnDisk(AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    private bool? IsOnDisk(AcceptorId voter, IReadOnlyDictionary<NodeId, PaxosPeer> peers)
     {
         if (voter == setup.Acceptor)
         {
@@ -161,9 +161,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
     }
 
     /// <summary>Whether a minimum applies to a departed voter, which must be able to return and vote.</summary>
-    private bool MayReturn(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers)
+    private bool MayReturn(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, PaxosPeer> peers)
     {
-        if (Departures.IsRemoved(voter.Node, now) || IsOnDisk(voter, peers) == false)
+        if (DepartureTracker.IsRemoved(voter.Node, now) || IsOnDisk(voter, peers) == false)
         {
             return false;
         }
@@ -173,8 +173,8 @@ internal sealed class VoterSelection(AgreementSetup setup)
 
     private List<VoterCandidate> FindCandidates(
         Configuration configuration,
-        AgreementNotice ownNotice,
-        IReadOnlyDictionary<NodeId, AgreementPeer> peers,
+        PaxosAnnouncement ownNotice,
+        IReadOnlyDictionary<NodeId, PaxosPeer> peers,
         BootstrapList? bootstrapNodes,
         Configuration? preferred)
     {
@@ -192,9 +192,9 @@ internal sealed class VoterSelection(AgreementSetup setup)
         return candidates;
 
         // A stopping node ignores the request to become a voter. The change would wait for it, while the stopping voters run out of time.
-        bool IsEligible(NodeId node, AgreementNotice notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.ReplicaId));
+        bool IsEligible(NodeId node, PaxosAnnouncement notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.ReplicaId));
 
-        VoterCandidate CreateCandidate(NodeId node, AgreementNotice notice) => new(
+        VoterCandidate CreateCandidate(NodeId node, PaxosAnnouncement notice) => new(
             new AcceptorId(node, notice.ReplicaId),
             notice.Zone,
             notice.BootstrapList == bootstrapNodes?.Id && notice.BootstrapIndex >= 0,
@@ -202,7 +202,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
             preferred?.HasVoterOn(node) == true);
     }
 
-    private void UpdateHealth(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, AgreementPeer> peers, bool isSilent, bool hasSpare)
+    private void UpdateHealth(Instant now, AcceptorId voter, IReadOnlyDictionary<NodeId, PaxosPeer> peers, bool isSilent, bool hasSpare)
     {
         var isOwnNode = voter.Node == setup.Acceptor.Node;
         var peer = peers.GetValueOrDefault(voter.Node);
@@ -217,7 +217,7 @@ internal sealed class VoterSelection(AgreementSetup setup)
         {
             _health.SetServing(voter);
         }
-        else if (Departures.IsRemoved(voter.Node, now))
+        else if (DepartureTracker.IsRemoved(voter.Node, now))
         {
             _health.SetMissing(voter, now, TimeSpan.Zero, hasDeparted: true);
         }
@@ -234,14 +234,15 @@ internal sealed class VoterSelection(AgreementSetup setup)
             // Other nodes may not have seen the refused connection that makes a dead voter count as departed. To keep the voters of both registers
             // the same, the lock store leaves that decision to the table.
             var isKept = peer?.Presence == PeerPresence.Dead && setup.PreferredVoters?.Invoke()?.HasVoterOn(voter.Node) == true;
-            _health.SetMissing(voter, now, GetTimeout(peer), peer is null ? Departures.HasLeftEarlier(voter.Node) : !isKept && Departures.HasDeparted(peer));
+            _health.SetMissing(
+                voter, now, GetTimeout(peer), peer is null ? DepartureTracker.HasLeftEarlier(voter.Node) : !isKept && DepartureTracker.HasDeparted(peer));
         }
     }
 
     /// <summary>
     /// Gets how long to wait for a voter that is not serving. A node with durable storage gets time even after a clean stop, because it may be restarting.
     /// </summary>
-    private TimeSpan GetTimeout(AgreementPeer? peer) => peer switch
+    private TimeSpan GetTimeout(PaxosPeer? peer) => peer switch
     {
         null or { Notice: null } or { IsPresent: false, Notice.IsDurable: true } => setup.VoterTiming.DurableTimeout,
         { Presence: PeerPresence.Dead } => setup.VoterTiming.VolatileTimeout,

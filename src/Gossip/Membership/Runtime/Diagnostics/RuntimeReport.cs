@@ -112,7 +112,7 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
         }
     }
 
-    public void OnRefused(in NodeEndpoint from, SealVerdict verdict, byte keyId)
+    public void OnRefused(in NodeEndpoint from, DecryptResult verdict, byte keyId)
     {
         if (!_keyLimit.TryAcquire())
         {
@@ -121,10 +121,10 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
 
         switch (verdict)
         {
-            case SealVerdict.Unsealed:
+            case DecryptResult.Unsealed:
                 GossipLog.UnsealedRefused(logger, from.ToString());
                 break;
-            case SealVerdict.UnknownKey:
+            case DecryptResult.UnknownKey:
                 GossipLog.UnknownKeyRefused(logger, from.ToString(), RingKey.FormatId(keyId));
                 break;
             default:

@@ -18,7 +18,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
     /// <summary>Finds out whether the key or the cluster's name made the node at an endpoint refuse this one.</summary>
     public Func<NodeEndpoint, CancellationToken, Task<string>>? ExplainKeyMismatch { get; init; }
 
-    public SeedCensus Census { get; } = new();
+    public SeedStatus Census { get; } = new();
 
     /// <summary>The number of attempts by their outcome.</summary>
     public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes =>

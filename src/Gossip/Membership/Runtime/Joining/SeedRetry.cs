@@ -107,7 +107,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     /// <summary>Whether this node, or a member that is neither suspected nor leaving, listens at an endpoint.</summary>
     public bool IsAlive(ClusterView view, NodeEndpoint endpoint) => view.Local.Endpoint.SharesAddressWith(endpoint) || IsKnown(view, endpoint, onlyAlive: true);
 
-    /// <inheritdoc cref="SeedCensus.FindSilentHalf"/>
+    /// <inheritdoc cref="SeedStatus.FindSilentHalf"/>
     public IReadOnlyList<string> FindSilentHalf()
     {
         var view = views.Current;

@@ -9,7 +9,7 @@ namespace Gossip.Runtime;
 
 /// <summary>
 /// Runs a node's membership engine. It feeds the engine packets and commands from a bounded queue. It then processes the engine's
-/// output (the outbox), and sets a timer for the engine's next deadline. Other packets bypass it; see <see cref="PacketSwitch"/>.
+/// output (the outbox), and sets a timer for the engine's next deadline. Other packets bypass it; see <see cref="PacketDispatcher"/>.
 /// </summary>
 /// <remarks>
 /// The timer callback and the thread that reads datagrams run one batch of items inline. They do so because, in a quiet cluster, waking

@@ -91,7 +91,7 @@ internal sealed class Lifeline(TimeSpan openedAt)
     }
 
     /// <summary>Takes the end of the connection. Returns whether the system of the other silo has caused it.</summary>
-    public bool OnEnded(TimeSpan now, RemoteEnding ending)
+    public bool OnEnded(TimeSpan now, RemoteCloseKind ending)
     {
         // A firewall can answer a question with a reset. If the writer takes that error, the reader sees a close.
         var wasQuiet = _state == State.Quiet;
@@ -104,8 +104,8 @@ internal sealed class Lifeline(TimeSpan openedAt)
         return (_farEnd, ending) switch
         {
             (FarEnd.Unknown, _) => false,
-            (_, RemoteEnding.Closed) => true,
-            (FarEnd.SiloThatResets, RemoteEnding.Reset) => now - _answeredAt >= AcknowledgementTime,
+            (_, RemoteCloseKind.Closed) => true,
+            (FarEnd.SiloThatResets, RemoteCloseKind.Reset) => now - _answeredAt >= AcknowledgementTime,
             _ => false,
         };
     }

@@ -6,7 +6,7 @@ using Gossip.Wire;
 namespace Gossip.Silos;
 
 /// <summary>Gives packets and ticks to the <see cref="LifelineHolder"/> and the <see cref="DeathNotices"/>. A node without a silo only answers.</summary>
-internal sealed class LifelineService(NodeContext node, SiloRoster roster, Action onDeathNotice) : INodeService, IAsyncDisposable
+internal sealed class LifelineService(NodeContext node, SiloDirectory roster, Action onDeathNotice) : INodeService, IAsyncDisposable
 {
     /// <summary>A dead silo needs one tick to reach the others, and they need one to notify it. That leaves two of the promised three seconds.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);

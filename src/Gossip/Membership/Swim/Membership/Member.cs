@@ -8,7 +8,7 @@ namespace Gossip.Swim;
 /// The engine's mutable record of one member. Only the engine uses it. The record also creates statements, the messages that report the member's state to other
 /// nodes (<see cref="MemberStatement"/>).
 /// </summary>
-internal sealed class Member(int slot, NodeInstance instance, MetadataLimits metadataLimits, ViewSums sums)
+internal sealed class Member(int slot, NodeInstance instance, MetadataLimits metadataLimits, ViewDigestSums sums)
 {
     private EncodedStatement _encoded;
     private MemberDigest _digest;
@@ -33,7 +33,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public NodeFeatures Features { get; set => Set(ref field, value); }
 
     /// <summary>This node's verdict on the datagrams between it and the member. For the local node, it is the verdict that new members start with.</summary>
-    public DatagramVerdict Datagrams { get; set => Set(ref field, value); }
+    public UdpReachability Datagrams { get; set => Set(ref field, value); }
 
     public ref DatagramPath Path => ref _path;
 
@@ -68,7 +68,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>The evidence that explains the member's state, or null if none has been recorded.</summary>
     public EvidenceLog? Evidence { get => _observations?.Evidence; set => (_observations ??= new()).Evidence = value; }
 
-    public SignsOfLife Signs { get => _observations?.Signs ?? default; set => (_observations ??= new()).Signs = value; }
+    public LivenessEvidence Signs { get => _observations?.Signs ?? default; set => (_observations ??= new()).Signs = value; }
 
     /// <summary>Whether its host has refused a connection since this node last heard of it. See <see cref="Verdicts"/>.</summary>
     public bool Refuses { get => _observations?.Refuses == true; set => (_observations ??= new()).Refuses = value; }
@@ -131,7 +131,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     /// <summary>This node's encoded statement about the member, cached from its first use until the member changes.</summary>
     public ref readonly EncodedStatement Encoded => ref _encoded;
 
-    /// <summary>The state that <see cref="ViewSums"/> keeps for the member.</summary>
+    /// <summary>The state that <see cref="ViewDigestSums"/> keeps for the member.</summary>
     public ref MemberDigest Digest => ref _digest;
 
     /// <summary>Whether the member is alive, suspected or leaving. Such a member is probed, and receives rumours and messages.</summary>
@@ -146,11 +146,11 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     public bool IsClient => (Traits & MemberTraits.Client) != MemberTraits.None;
 
     /// <summary>Whether packets to the member use a connection, because it announces that or because datagrams do not reach it.</summary>
-    public bool StreamOnly => (Traits & MemberTraits.StreamOnly) != MemberTraits.None || Datagrams != DatagramVerdict.Open;
+    public bool StreamOnly => (Traits & MemberTraits.StreamOnly) != MemberTraits.None || Datagrams != UdpReachability.Open;
 
     /// <summary>Whether the network makes the member <see cref="StreamOnly"/>, and not its options.</summary>
     public bool IsUdpBlocked => (Traits & MemberTraits.StreamOnly) == MemberTraits.None
-        ? Datagrams != DatagramVerdict.Open
+        ? Datagrams != UdpReachability.Open
         : (Traits & MemberTraits.UdpBlocked) != MemberTraits.None;
 
     /// <summary>Begins a new generation of the node, and drops what was known about the previous one.</summary>
@@ -225,7 +225,7 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
     {
         public (long ConnectionId, Instant At)? LastFrame { get; set; }
 
-        public SignsOfLife Signs { get; set; }
+        public LivenessEvidence Signs { get; set; }
 
         public NodeId Accuser { get; set; }
 

@@ -25,7 +25,7 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
     public int PresentCount { get; private set; }
 
     /// <summary>The hash sums from which a <see cref="ViewDigest"/> is computed.</summary>
-    public ViewSums Sums { get; } = new();
+    public ViewDigestSums Sums { get; } = new();
 
     /// <summary>One more than the highest slot that was ever used.</summary>
     public int SlotCount => _slots.Count;
@@ -124,7 +124,7 @@ internal sealed class MemberTable(int capacity, MetadataLimits metadataLimits, u
             _slots.Add(null);
         }
 
-        var member = new Member(slot, instance, metadataLimits, Sums) { Endpoint = endpoint, Datagrams = this[LocalSlot]?.Datagrams ?? DatagramVerdict.Open };
+        var member = new Member(slot, instance, metadataLimits, Sums) { Endpoint = endpoint, Datagrams = this[LocalSlot]?.Datagrams ?? UdpReachability.Open };
         _slots[slot] = member;
         _index.Add(_index.Hash(instance.Id), slot);
         return member;

@@ -42,11 +42,11 @@ internal sealed class CertificateCheck(TlsOptions options)
     /// <param name="chain">The chain that the platform built.</param>
     /// <param name="errors">The errors that the platform found. A name mismatch among them is ignored, because this method checks the name itself.</param>
     /// <param name="isRequired">Whether the other side must have a certificate.</param>
-    public TlsVerdict Check(object stream, X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, bool isRequired)
+    public TlsCheckResult Check(object stream, X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, bool isRequired)
     {
         if (certificate is null)
         {
-            return isRequired ? TlsVerdict.Missing : TlsVerdict.Accepted;
+            return isRequired ? TlsCheckResult.Missing : TlsCheckResult.Accepted;
         }
 
         errors &= ~SslPolicyErrors.RemoteCertificateNameMismatch;
@@ -57,13 +57,13 @@ internal sealed class CertificateCheck(TlsOptions options)
 
         if (options.CertificateValidation is { } validation)
         {
-            return InvokeCallback(() => validation(stream, certificate, chain, errors)) ? TlsVerdict.Accepted : TlsVerdict.Rejected;
+            return InvokeCallback(() => validation(stream, certificate, chain, errors)) ? TlsCheckResult.Accepted : TlsCheckResult.Rejected;
         }
 
         return errors switch
         {
-            SslPolicyErrors.None => TlsVerdict.Accepted,
-            SslPolicyErrors.RemoteCertificateNameMismatch => TlsVerdict.WrongName,
+            SslPolicyErrors.None => TlsCheckResult.Accepted,
+            SslPolicyErrors.RemoteCertificateNameMismatch => TlsCheckResult.WrongName,
             _ => Check(chain),
         };
     }
@@ -122,18 +122,19 @@ internal sealed class CertificateCheck(TlsOptions options)
     /// <summary>
     /// Gets the most important error of a chain. There can be several: for example, a certificate from an unknown authority may also have expired.
     /// </summary>
-    private static TlsVerdict Check(X509Chain? chain)
+    private static TlsCheckResult Check(X509Chain? chain)
     {
         var allFlags = chain?.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (sum, status) => sum | status.Status)
             ?? X509ChainStatusFlags.PartialChain;
         return allFlags switch
         {
-            _ when Has(X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid) => TlsVerdict.Untrusted,
-            _ when Has(X509ChainStatusFlags.Revoked) => TlsVerdict.Revoked,
-            _ when Has(X509ChainStatusFlags.NotValidForUsage) => TlsVerdict.WrongUsage,
-            _ when Has(X509ChainStatusFlags.NotTimeValid) => TlsVerdict.NotTimeValid,
-            _ when Has(X509ChainStatusFlags.RevocationStatusUnknown | X509ChainStatusFlags.OfflineRevocation) => TlsVerdict.NoRevocationList,
-            _ => TlsVerdict.Rejected,
+            _ when Has(X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid) =>
+                TlsCheckResult.Untrusted,
+            _ when Has(X509ChainStatusFlags.Revoked) => TlsCheckResult.Revoked,
+            _ when Has(X509ChainStatusFlags.NotValidForUsage) => TlsCheckResult.WrongUsage,
+            _ when Has(X509ChainStatusFlags.NotTimeValid) => TlsCheckResult.NotTimeValid,
+            _ when Has(X509ChainStatusFlags.RevocationStatusUnknown | X509ChainStatusFlags.OfflineRevocation) => TlsCheckResult.NoRevocationList,
+            _ => TlsCheckResult.Rejected,
         };
 
         bool Has(X509ChainStatusFlags flags) => (allFlags & flags) != X509ChainStatusFlags.NoError;

@@ -11,7 +11,7 @@ namespace Gossip.Transport;
 /// <summary>Establishes TLS on the TCP connections that a node dials and accepts.</summary>
 /// <remarks>
 /// Neither side rejects a certificate during the handshake. Right after it, each side tells the other whether it accepts the certificate
-/// (<see cref="TlsIntroduction"/>). Rejecting during the handshake would send only a TLS alert, which gives an imprecise reason, or no reason on some
+/// (<see cref="TlsIdentityExchange"/>). Rejecting during the handshake would send only a TLS alert, which gives an imprecise reason, or no reason on some
 /// platforms.
 /// </remarks>
 internal sealed class TlsLinks(TlsOptions options, ILogger logger)
@@ -31,7 +31,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
     private readonly TlsCredentialSource _credentials = new(options, logger);
     private readonly CertificateCheck _check = new(options);
 
-    /// <summary>The id of this node, which <see cref="TlsIntroduction"/> sends to the other side. Set it before the first connection.</summary>
+    /// <summary>The id of this node, which <see cref="TlsIdentityExchange"/> sends to the other side. Set it before the first connection.</summary>
     public NodeId Self { get; set; }
 
     public ILinkOpening Dial(NodeEndpoint peer) => new SocketDial(peer, OpenDialledAsync);
@@ -57,7 +57,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
         Stream inner, NodeEndpoint remote, bool isDialled, CancellationToken cancellationToken)
     {
         var credentials = _credentials.Current;
-        var verdict = TlsVerdict.Missing;
+        var verdict = TlsCheckResult.Missing;
         var stream = new SslStream(inner, leaveInnerStreamOpen: false, (sender, certificate, chain, errors) =>
         {
             verdict = _check.Check(sender, certificate as X509Certificate2, chain, errors, isDialled || options.RequireClientCertificate);
@@ -73,7 +73,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
                 throw new AuthenticationException("the other side speaks TLS, but is not a gossip node");
             }
 
-            var introduction = new TlsIntroduction(stream, remote, Self, verdict, _check);
+            var introduction = new TlsIdentityExchange(stream, remote, Self, verdict, _check);
             var peer = await (isDialled ? introduction.RunAsClientAsync(cancellationToken) : introduction.RunAsServerAsync(cancellationToken))
                 .ConfigureAwait(false);
             return (stream, peer);

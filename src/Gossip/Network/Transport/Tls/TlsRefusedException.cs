@@ -41,7 +41,7 @@ internal sealed class TlsRefusedException(TlsFault fault, NodeEndpoint remote, s
             + "Check that the other side is a gossip node, and that both sides have a TLS version and a cipher in common.", error);
 
     /// <summary>Creates the error for a certificate that this node refuses.</summary>
-    public static TlsRefusedException CertificateRefused(NodeEndpoint remote, TlsVerdict verdict, string? certificate) =>
+    public static TlsRefusedException CertificateRefused(NodeEndpoint remote, TlsCheckResult verdict, string? certificate) =>
         FromVerdict(
             remote,
             verdict,
@@ -49,27 +49,28 @@ internal sealed class TlsRefusedException(TlsFault fault, NodeEndpoint remote, s
             + $"{Describe(verdict, "the other node", "this node")}");
 
     /// <summary>Creates the error for a certificate of this node that the other node refuses.</summary>
-    public static TlsRefusedException OwnCertificateRefused(NodeEndpoint remote, TlsVerdict verdict) =>
+    public static TlsRefusedException OwnCertificateRefused(NodeEndpoint remote, TlsCheckResult verdict) =>
         FromVerdict(remote, verdict, $"the other node refuses the certificate of this node: {Describe(verdict, "this node", "the other node")}");
 
-    private static TlsRefusedException FromVerdict(NodeEndpoint remote, TlsVerdict verdict, string message) =>
-        new(verdict == TlsVerdict.WrongNode ? TlsFault.Node : TlsFault.Certificate, remote, message);
+    private static TlsRefusedException FromVerdict(NodeEndpoint remote, TlsCheckResult verdict, string message) =>
+        new(verdict == TlsCheckResult.WrongNode ? TlsFault.Node : TlsFault.Certificate, remote, message);
 
-    private static string Describe(TlsVerdict verdict, string presenter, string verifier) => verdict switch
+    private static string Describe(TlsCheckResult verdict, string presenter, string verifier) => verdict switch
     {
-        TlsVerdict.Missing => $"no certificate was presented. Set Tls.CertificateFile of {presenter}.",
-        TlsVerdict.Untrusted =>
+        TlsCheckResult.Missing => $"no certificate was presented. Set Tls.CertificateFile of {presenter}.",
+        TlsCheckResult.Untrusted =>
             $"it was not issued by an authority that {verifier} trusts. Check that Tls.AuthoritiesFile of {verifier} contains its root certificate. "
                 + $"Intermediate certificates belong in Tls.CertificateFile of {presenter}, after the node's own certificate.",
-        TlsVerdict.NotTimeValid =>
+        TlsCheckResult.NotTimeValid =>
             "the certificate, or that of an issuer, has expired or is not valid yet. "
                 + $"Check the clocks of both nodes, or replace Tls.CertificateFile of {presenter}; no restart is needed.",
-        TlsVerdict.WrongUsage =>
+        TlsCheckResult.WrongUsage =>
             "it is not valid for both servers and clients. Issue it with the extended key usages serverAuth and clientAuth, or with no extended key usages.",
-        TlsVerdict.WrongName => $"it does not contain the name that {verifier} requires (Tls.PeerName). Issue it with that DNS name.",
-        TlsVerdict.WrongNode => $"it is for another node. Set the NodeId of {presenter} to the one in its certificate, or issue a certificate for its NodeId.",
-        TlsVerdict.Revoked => $"the certificate, or that of an issuer, is revoked. Replace Tls.CertificateFile of {presenter}; no restart is needed.",
-        TlsVerdict.NoRevocationList =>
+        TlsCheckResult.WrongName => $"it does not contain the name that {verifier} requires (Tls.PeerName). Issue it with that DNS name.",
+        TlsCheckResult.WrongNode =>
+            $"it is for another node. Set the NodeId of {presenter} to the one in its certificate, or issue a certificate for its NodeId.",
+        TlsCheckResult.Revoked => $"the certificate, or that of an issuer, is revoked. Replace Tls.CertificateFile of {presenter}; no restart is needed.",
+        TlsCheckResult.NoRevocationList =>
             $"{verifier} requires a revocation list (Tls.RevocationMode), but has none for this certificate. "
                 + $"Check that the certificate contains the URL of its revocation list, and that {verifier} can reach that URL.",
         _ => $"Tls.CertificateValidation of {verifier} refuses it, or it is damaged.",

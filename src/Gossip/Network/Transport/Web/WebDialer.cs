@@ -37,7 +37,7 @@ internal sealed class WebDialer : IDisposable
     private static async ValueTask<Stream> ConnectAsync(DnsEndPoint server, WebHosts? hosts, CancellationToken cancellationToken)
     {
         var lookup = hosts?.ResolveAsync(server.Host, cancellationToken) ?? Dns.GetHostAddressesAsync(server.Host, cancellationToken);
-        var socket = await QuickRefusal.ConnectAsync(await lookup.ConfigureAwait(false), server.Port, cancellationToken).ConfigureAwait(false);
+        var socket = await FailFastConnect.ConnectAsync(await lookup.ConfigureAwait(false), server.Port, cancellationToken).ConfigureAwait(false);
         return new NetworkStream(socket, ownsSocket: true);
     }
 

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging.Topics.Interests;
 
-/// <summary>The pages that <c>InterestSet</c> writes and <c>InterestCopy</c> reads, without nodes.</summary>
+/// <summary>The pages that <c>InterestSet</c> writes and <c>InterestReplica</c> reads, without nodes.</summary>
 public class InterestPageTests
 {
     private const int Many = 100_000;
@@ -153,7 +153,7 @@ public class InterestPageTests
         _recipient.OnReply(page, _copy.Position);
     }
 
-    private sealed class Copy : InterestCopy
+    private sealed class Copy : InterestReplica
     {
         public HashSet<Interest> Interests { get; } = [];
 

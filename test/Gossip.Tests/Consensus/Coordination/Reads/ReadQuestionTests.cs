@@ -20,10 +20,10 @@ public sealed class ReadQuestionTests
     [Fact]
     public void Holders_come_in_pages_that_may_split_a_lock()
     {
-        var lease = Apply(new OpenLease(AgreementCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
+        var lease = Apply(new OpenLease(PaxosCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
         string[] names = ["a", new('l', CoordinationLimits.MaxNameBytes), "l~", "z"];
         var tokens = Enumerable.Range(0, 600)
-            .Select(i => Apply(new RequestLock(lease, i + 1, names[i < 4 ? i : 1], new LockTerms(1, true), Waits: false)).Number)
+            .Select(i => Apply(new RequestLock(lease, i + 1, names[i < 4 ? i : 1], new LockSharing(1, true), Waits: false)).Number)
             .ToList();
 
         var pages = Pages(new ReadQuestion(ReadKind.Holders, "l"));
@@ -31,7 +31,7 @@ public sealed class ReadQuestionTests
         Assert.Equal(2, pages.Count);
         Assert.Equal([tokens[1], .. tokens[4..], tokens[2]], ReadAnswer.Join(pages).Holders.Select(static holder => holder.Token));
         Assert.Equal(
-            new LockHolder("z", AgreementCluster.Life(1), "here", tokens[3], true),
+            new LockHolder("z", PaxosCluster.Life(1), "here", tokens[3], true),
             Assert.Single(Ask(new ReadQuestion(ReadKind.Holder, "z")).Holders));
     }
 
@@ -93,7 +93,7 @@ public sealed class ReadQuestionTests
     public void Many_questions_get_a_bounded_answer()
     {
         Pin();
-        var questions = new Questions([.. Enumerable.Repeat(new EncodedItem(new ReadQuestion(ReadKind.Entry, "0").Encode()), Questions.MaxCount)]);
+        var questions = new ReadQueries([.. Enumerable.Repeat(new EncodedItem(new ReadQuestion(ReadKind.Entry, "0").Encode()), ReadQueries.MaxCount)]);
 
         Assert.Equal(4, questions.Answer(Instant.Zero, _answerer, Value()).Answers.Length);
     }
@@ -102,7 +102,7 @@ public sealed class ReadQuestionTests
     public void Filter_selects_the_nodes_that_a_change_concerns_and_those_that_it_does_not_know()
     {
         var filter = new WatchFilter();
-        var nodes = Enumerable.Range(1, 4).Select(static node => AgreementCluster.Life(node)).ToList();
+        var nodes = Enumerable.Range(1, 4).Select(static node => PaxosCluster.Life(node)).ToList();
         var lease = Apply(new OpenLease(nodes[0], CoordinationLimits.DefaultLeaseTime, "")).Number;
         Assert.False(filter.Set(Instant.Zero, nodes[0], [new("b/", IsLock: false)]));
         Assert.True(filter.Set(Instant.Zero, nodes[0], [new("b/", IsLock: false), new("c", IsLock: false)]));
@@ -113,12 +113,12 @@ public sealed class ReadQuestionTests
         Assert.Equal([0, 2, 3], Concerned(() => Set("c")));
         Assert.Equal([2, 3], Concerned(() => Set("b")));
         Assert.Equal([2, 3], Concerned(() => Enumerable.Range(0, 2 * ChangeLog.MaxCount).ToList().ForEach(_ => Set("a"))));
-        Assert.Equal([1, 3], Concerned(() => Apply(new RequestLock(lease, 1, "b/", LockTerms.Exclusive, Waits: true))));
-        Assert.Equal([3], Concerned(() => Apply(new RequestLock(lease, 2, "b/", LockTerms.Exclusive, Waits: true))));
+        Assert.Equal([1, 3], Concerned(() => Apply(new RequestLock(lease, 1, "b/", LockSharing.Exclusive, Waits: true))));
+        Assert.Equal([3], Concerned(() => Apply(new RequestLock(lease, 2, "b/", LockSharing.Exclusive, Waits: true))));
         Assert.Equal(nodes, filter.Select(Instant.Zero + TimeSpan.FromMinutes(1), nodes, _state, _state));
         for (var i = 0; i <= WatchFilter.MaxNodes; i++)
         {
-            filter.Set(Instant.Zero, AgreementCluster.Life(9, (ulong)i), [new("", IsLock: false)]);
+            filter.Set(Instant.Zero, PaxosCluster.Life(9, (ulong)i), [new("", IsLock: false)]);
         }
 
         Assert.Equal(WatchFilter.MaxNodes, filter.Count);
@@ -135,14 +135,14 @@ public sealed class ReadQuestionTests
     [Long(IsPatient = true, IsSampled = true)]
     public void Parsers_read_or_refuse_any_bytes()
     {
-        var lease = Apply(new OpenLease(AgreementCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
-        Apply(new RequestLock(lease, 1, "first", LockTerms.Exclusive, Waits: false));
+        var lease = Apply(new OpenLease(PaxosCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
+        Apply(new RequestLock(lease, 1, "first", LockSharing.Exclusive, Waits: false));
         Set("first");
-        var (value, format) = (Value(), new AgreementFormat(new ValueFormat(new CoordinationFormat(CoordinationLimits.DefaultLeaseTime))));
+        var (value, format) = (Value(), new PaxosFormat(new ValueFormat(new CoordinationFormat(CoordinationLimits.DefaultLeaseTime))));
         var questions = Enum.GetValues<ReadKind>()
             .Select(static kind => new ReadQuestion(kind, "first") { From = "f", Number = 1, WantsKeys = true, Snapshot = 7 })
             .ToList();
-        var asked = new Questions([.. questions.Select(static question => new EncodedItem(question.Encode()))]);
+        var asked = new ReadQueries([.. questions.Select(static question => new EncodedItem(question.Encode()))]);
         var findings = asked.Answer(Instant.Zero, _answerer, value);
         const int Bound = 32 * 1024, Factor = 256;
 
@@ -151,9 +151,9 @@ public sealed class ReadQuestionTests
             _ = ReadAnswer.TryRead(input, out var answer) ? new WatchCursor("", position: 1).Read(answer).Count() : 0);
         Fuzz.Run("inquiry", [new CoordinationInquiry(questions[2], [new("a", true), new("b", false)]).Encode()], Bound, Factor, input =>
             _ = CoordinationInquiry.TryRead(input, out var inquiry) && inquiry.Page is { } page ? _answerer.AnswerPage(Instant.Zero, page) : null);
-        Fuzz.Run("query", [AgreementFormat.Encode(new Query(default, true, asked)), AgreementFormat.Encode(new Inquiry(new byte[9]))], Bound, Factor, input =>
+        Fuzz.Run("query", [PaxosFormat.Encode(new Query(default, true, asked)), PaxosFormat.Encode(new Inquiry(new byte[9]))], Bound, Factor, input =>
             format.TryRead(input, out AcceptorRequest _));
-        Fuzz.Run("findings", [AgreementFormat.Encode(new Report(default, default, null) { Findings = findings })], Bound, Factor, input =>
+        Fuzz.Run("findings", [PaxosFormat.Encode(new Report(default, default, null) { Findings = findings })], Bound, Factor, input =>
             format.TryRead(input, out AcceptorReply _));
     }
 
@@ -235,8 +235,8 @@ public sealed class ReadQuestionTests
 
     private RegisterValue Value() => new()
     {
-        HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0),
-        Configuration = Configuration.Of(1, [AgreementCluster.Id(1)]),
+        HistoryId = new HistoryId(PaxosCluster.Incarnation, Guid.Empty, 0),
+        Configuration = Configuration.Of(1, [PaxosCluster.Id(1)]),
         Position = new Position(_state.Version, (ulong)_state.Version),
         Sessions = Sessions.None,
         State = _state,

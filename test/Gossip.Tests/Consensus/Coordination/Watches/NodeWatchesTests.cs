@@ -136,7 +136,7 @@ public sealed class NodeWatchesTests : IDisposable
     public void Summary_names_a_lock_that_was_granted_and_released_again_until_too_many_follow()
     {
         var state = CoordinationState.Empty;
-        var lease = Apply(new OpenLease(AgreementCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
+        var lease = Apply(new OpenLease(PaxosCluster.Life(1), CoordinationLimits.DefaultLeaseTime, "here")).Number;
         var before = state.Version;
 
         TakeAndRelease(1);
@@ -148,7 +148,7 @@ public sealed class NodeWatchesTests : IDisposable
 
         void TakeAndRelease(int request)
         {
-            Apply(new RequestLock(lease, request, $"lock {request}", new LockTerms(1, false), Waits: false));
+            Apply(new RequestLock(lease, request, $"lock {request}", new LockSharing(1, false), Waits: false));
             Apply(new ReleaseLock(lease, request));
         }
 

@@ -30,7 +30,7 @@ public sealed class WatchedNamesTests
     {
         var names = SortedNames.Empty.Union(Enumerable.Range(0, count).Select(i => $"{start}{char.ConvertFromUtf32(0x20000 + i)}/state"));
 
-        var cover = WatchCover.Of(new WatchedNames(names, SortedNames.Empty.Add("leader")));
+        var cover = WatchPrefixSet.Of(new WatchedNames(names, SortedNames.Empty.Add("leader")));
 
         Assert.InRange(cover.Announcement.Length, 1, CoordinationInquiry.MaxBytes);
         Assert.True(CoordinationInquiry.TryRead(cover.Announcement, out var read));
@@ -44,7 +44,7 @@ public sealed class WatchedNamesTests
     {
         var locks = SortedNames.Empty.Union(Enumerable.Range(0, CoordinationInquiry.MaxWatched + 1).Select(static i => $"{i}"));
 
-        var cover = WatchCover.Of(new WatchedNames(SortedNames.Empty, locks));
+        var cover = WatchPrefixSet.Of(new WatchedNames(SortedNames.Empty, locks));
 
         Assert.Empty(cover.Announcement);
         Assert.True(cover.Covers(new WatchedName("any", IsLock: false)));

@@ -7,7 +7,7 @@ namespace Gossip.Tests.Paxos.Acceptance;
 
 public sealed class AcceptorTests
 {
-    private readonly AgreementCluster _cluster = new(acceptors: 4, seats: 3);
+    private readonly PaxosCluster _cluster = new(acceptors: 4, seats: 3);
     private readonly List<AcceptorRecord> _log = [];
 
     private Acceptor Acceptor => _cluster[0];
@@ -17,7 +17,7 @@ public sealed class AcceptorTests
     [Fact]
     public void Ballots_are_ordered_by_round_then_node_then_generation()
     {
-        Ballot[] sorted = [Ballot.None, At(1, 1), At(1, 2), new Ballot(1, AgreementCluster.Life(2, 2)), At(2, 1)];
+        Ballot[] sorted = [Ballot.None, At(1, 1), At(1, 2), new Ballot(1, PaxosCluster.Life(2, 2)), At(2, 1)];
 
         Assert.Equal(sorted, sorted.Reverse().Order());
         Assert.True(At(1, 2) > At(1, 1) && At(1, 2) <= At(2, 1) && At(1, 1) >= At(1, 1) && At(1, 1) < At(1, 2));
@@ -41,7 +41,7 @@ public sealed class AcceptorTests
         Assert.IsType<Accepted>(Ask(accept));
         Assert.Equal(accept.NextBallot, Acceptor.PromisedBallot);
         Assert.IsType<Accepted>(Ask(accept));
-        Assert.Equal("x", AgreementCluster.Text(Acceptor.Value));
+        Assert.Equal("x", PaxosCluster.Text(Acceptor.Value));
         Assert.IsType<Rejected>(Ask(new Prepare(At(2, 2), Opening.Position)));
     }
 
@@ -54,9 +54,9 @@ public sealed class AcceptorTests
 
         var needs = Assert.IsType<NeedsBase>(Ask(new Accept(At(4, 1), At(5, 1), new ValueDelta(other.Position, [], null, other.Position))));
         Assert.Equal(Acceptor.Value!.Position, needs.Held);
-        Assert.Equal("x", AgreementCluster.Text(Acceptor.Value));
+        Assert.Equal("x", PaxosCluster.Text(Acceptor.Value));
         Assert.IsType<Accepted>(Ask(new Accept(At(4, 1), At(5, 1), ValueDelta.Of(other))));
-        Assert.Equal("y z", AgreementCluster.Text(Acceptor.Value));
+        Assert.Equal("y z", PaxosCluster.Text(Acceptor.Value));
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class AcceptorTests
         Ask(Accept(At(2, 1), Opening, "x"));
 
         Assert.IsType<Installed>(Ask(new Install(Ballot.None, Opening)));
-        Assert.Equal(("x", At(2, 1)), (AgreementCluster.Text(Acceptor.Value), Acceptor.AcceptedBallot));
+        Assert.Equal(("x", At(2, 1)), (PaxosCluster.Text(Acceptor.Value), Acceptor.AcceptedBallot));
         Assert.IsType<Rejected>(Ask(new Prepare(At(1, 1), Opening.Position)));
     }
 
@@ -102,7 +102,7 @@ public sealed class AcceptorTests
     [Fact]
     public void Request_for_a_lost_store_gets_Absent_from_its_replacement()
     {
-        var other = new Acceptor(AgreementCluster.Id(1, store: 2));
+        var other = new Acceptor(PaxosCluster.Id(1, store: 2));
 
         other.Handle(new Prepare(At(1, 1), Opening.Position) { Register = Opening.GetRegisterId(default), To = Acceptor.Self }, out var reply);
 
@@ -157,15 +157,15 @@ public sealed class AcceptorTests
         Assert.Equal(
             (Acceptor.Value!.Position, Acceptor.AcceptedBallot, Acceptor.PromisedBallot, Acceptor.Register),
             (again.Value!.Position, again.AcceptedBallot, again.PromisedBallot, again.Register));
-        Assert.Equal(AgreementCluster.Text(Acceptor.Value), AgreementCluster.Text(again.Value));
+        Assert.Equal(PaxosCluster.Text(Acceptor.Value), PaxosCluster.Text(again.Value));
     }
 
     [Fact]
     public void Bootstrap_slot_binds_only_an_acceptor_without_a_register()
     {
-        var seat = AgreementCluster.Id(99);
+        var seat = PaxosCluster.Id(99);
         var unfounded = RegisterValue.CreateInitial(Configuration.Of(0, [seat]), Notes.None);
-        var fresh = new Acceptor(AgreementCluster.Id(50));
+        var fresh = new Acceptor(PaxosCluster.Id(50));
 
         Assert.Null(Acceptor.Bind(Guid.AllBitsSet, seat, unfounded));
         Assert.NotNull(fresh.Bind(Guid.AllBitsSet, seat, unfounded));
@@ -173,22 +173,22 @@ public sealed class AcceptorTests
         Assert.Null(fresh.Bind(Guid.AllBitsSet, seat, unfounded));
     }
 
-    internal static Ballot At(ulong round, int node) => new(round, AgreementCluster.Life(node));
+    internal static Ballot At(ulong round, int node) => new(round, PaxosCluster.Life(node));
 
     internal static RegisterValue After(RegisterValue value, string text) =>
         value.Apply(new Batch
         {
-            Changes = [new Change(new ChangeId(AgreementCluster.Life(77), (ulong)value.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))],
+            Changes = [new Change(new ChangeId(PaxosCluster.Life(77), (ulong)value.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))],
         })!;
 
     internal static RegisterValue Sealed(RegisterValue value, params int[] seats) =>
-        value.Apply(new Batch { Seal = [.. seats.Select(seat => AgreementCluster.Id(seat + 1))] })!;
+        value.Apply(new Batch { Seal = [.. seats.Select(seat => PaxosCluster.Id(seat + 1))] })!;
 
     private static Accept Accept(Ballot ballot, RegisterValue held, string text)
     {
         var batch = new Batch
         {
-            Changes = [new Change(new ChangeId(AgreementCluster.Life(77), (ulong)held.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))],
+            Changes = [new Change(new ChangeId(PaxosCluster.Life(77), (ulong)held.Position.Revision + 1), 1, Encoding.ASCII.GetBytes(text))],
         };
         return new Accept(ballot, ballot with { Round = ballot.Round + 1 }, new ValueDelta(held.Position, [batch], null, held.Apply(batch)!.Position));
     }

@@ -84,18 +84,18 @@ public sealed class BootstrapByNumberTests
     {
         var notice = Peer(0, Expected(5)).Notice!;
 
-        Assert.Equal(notice, AgreementNotice.Read(notice.Encode()));
+        Assert.Equal(notice, PaxosAnnouncement.Read(notice.Encode()));
         Assert.Equal(5, notice.Expect);
     }
 
-    private static AgreementPeer[] Peers(BootstrapPlan plan, params int[] nodes) => [.. nodes.Select(node => Peer(node, plan))];
+    private static PaxosPeer[] Peers(BootstrapPlan plan, params int[] nodes) => [.. nodes.Select(node => Peer(node, plan))];
 
-    private static BootstrapVote Of(AgreementSetup setup) => new(setup);
+    private static BootstrapVote Of(PaxosSetup setup) => new(setup);
 
     /// <summary>The place in the list of each present node.</summary>
     private static Dictionary<NodeId, AcceptorId> SeatsOf(BootstrapVote founding) => founding.List!.Configuration.Acceptors
         .Where(seat => !founding.NodeOf(seat).IsNone)
         .ToDictionary(founding.NodeOf);
 
-    private BootstrapStep Look(BootstrapVote founding, AgreementPeer[] peers) => founding.Decide(_now, peers, isBound: false);
+    private BootstrapStep Look(BootstrapVote founding, PaxosPeer[] peers) => founding.Decide(_now, peers, isBound: false);
 }

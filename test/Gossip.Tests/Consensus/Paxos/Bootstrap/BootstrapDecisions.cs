@@ -6,7 +6,7 @@ namespace Gossip.Tests.Paxos;
 internal static class BootstrapDecisions
 {
     /// <summary>Decides from the members alone. A lost register counts as lost for good.</summary>
-    public static BootstrapStep Decide(this BootstrapVote vote, Instant now, IReadOnlyCollection<AgreementPeer> peers, bool isBound, bool isProposing = true)
+    public static BootstrapStep Decide(this BootstrapVote vote, Instant now, IReadOnlyCollection<PaxosPeer> peers, bool isBound, bool isProposing = true)
     {
         var loss = QuorumLoss.None with { IsProven = true, ProvenFor = TimeSpan.MaxValue };
         var facts = vote.Observe(now, peers, isProposing) with { IsBound = isBound, Loss = loss };

@@ -91,7 +91,7 @@ public sealed class BootstrapTests
     public void Bootstrap_waits_while_a_member_knows_an_existing_table()
     {
         var founding = Of(Founder(0, Listed(3)));
-        AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never)).Knows(Other)];
+        PaxosPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never)).Knows(Other)];
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: true, peers));
         _now += TimeSpan.FromHours(1);
@@ -103,7 +103,7 @@ public sealed class BootstrapTests
     public void Observer_that_knows_a_table_only_delays_bootstrap()
     {
         var founding = Of(Founder(0, Listed(3)));
-        AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never, offersSeat: false)).Knows(Other)];
+        PaxosPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never, offersSeat: false)).Knows(Other)];
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
         _now += Timing.ObserverDelay;
@@ -114,7 +114,7 @@ public sealed class BootstrapTests
     public void Old_report_of_an_observer_hides_no_caller()
     {
         var founding = Of(Founder(0, Listed(3)));
-        AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never, offersSeat: false)).Knows(Other)];
+        PaxosPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Peer(Founder(5, BootstrapPlan.Never, offersSeat: false)).Knows(Other)];
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
         _now += Timing.ObserverDelay;
 
@@ -130,7 +130,7 @@ public sealed class BootstrapTests
     public void Bootstrap_waits_briefly_for_a_member_without_a_notice()
     {
         var founding = Of(Founder(0, Listed(3)));
-        AgreementPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Silent(5)];
+        PaxosPeer[] peers = [Peer(1, Listed(3)), Peer(2, Listed(3)), Silent(5)];
 
         Assert.Equal(BootstrapStep.Wait, Look(founding, isBound: false, peers));
         _now += Timing.NoticeTimeout;
@@ -140,7 +140,7 @@ public sealed class BootstrapTests
     [Fact]
     public void Bootstrap_nodes_propose_one_after_another()
     {
-        AgreementPeer[] peers = [Peer(0, Listed(3)), Peer(1, Listed(3))];
+        PaxosPeer[] peers = [Peer(0, Listed(3)), Peer(1, Listed(3))];
         var last = Of(Founder(2, Listed(3)));
 
         Assert.Equal(BootstrapStep.Wait, Look(last, isBound: true, peers));
@@ -151,7 +151,7 @@ public sealed class BootstrapTests
     [Fact]
     public void Node_that_is_unlisted_or_may_not_vote_does_not_bootstrap()
     {
-        AgreementPeer[] peers = [Peer(0, Listed(3)), Peer(1, Listed(3)), Peer(2, Listed(3))];
+        PaxosPeer[] peers = [Peer(0, Listed(3)), Peer(1, Listed(3)), Peer(2, Listed(3))];
 
         Assert.Equal(BootstrapStep.Wait, Look(Of(Founder(5, Listed(3))), isBound: false, peers));
         Assert.Equal(BootstrapStep.Wait, Look(Of(Founder(0, Listed(3), offersSeat: false)), isBound: false, peers[1..]));
@@ -184,9 +184,9 @@ public sealed class BootstrapTests
         Assert.Equal(BootstrapStep.Bind, Look(Of(Founder(0, plan, at: at))));
     }
 
-    private static BootstrapVote Of(AgreementSetup setup) => new(setup);
+    private static BootstrapVote Of(PaxosSetup setup) => new(setup);
 
     private BootstrapStep Look(BootstrapVote founding) => Look(founding, isBound: false);
 
-    private BootstrapStep Look(BootstrapVote founding, bool isBound, params AgreementPeer[] peers) => founding.Decide(_now, peers, isBound);
+    private BootstrapStep Look(BootstrapVote founding, bool isBound, params PaxosPeer[] peers) => founding.Decide(_now, peers, isBound);
 }

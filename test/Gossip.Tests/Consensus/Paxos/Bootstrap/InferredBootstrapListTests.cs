@@ -78,14 +78,14 @@ public sealed class InferredBootstrapListTests
         var notice = Peer(0, 1, 2).Notice!;
 
         Assert.NotEqual(Guid.Empty, notice.InferredBootstrapList);
-        Assert.Equal(notice, AgreementNotice.Read(notice.Encode()));
+        Assert.Equal(notice, PaxosAnnouncement.Read(notice.Encode()));
     }
 
     private static BootstrapPlan Naming(int node, int[] others) => new(BootstrapMode.Inferred, [.. others.Append(node).Select(Endpoint)]);
 
     private static BootstrapVote Of(int node, params int[] others) => new(Founder(node, Naming(node, others)));
 
-    private static AgreementPeer Peer(int node, params int[] others) => BootstrapSetup.Peer(node, Naming(node, others));
+    private static PaxosPeer Peer(int node, params int[] others) => BootstrapSetup.Peer(node, Naming(node, others));
 
-    private BootstrapStep Look(BootstrapVote founding, params AgreementPeer[] peers) => founding.Decide(_now, peers, isBound: false);
+    private BootstrapStep Look(BootstrapVote founding, params PaxosPeer[] peers) => founding.Decide(_now, peers, isBound: false);
 }

@@ -6,16 +6,16 @@ using Xunit;
 
 namespace Gossip.Tests.Paxos;
 
-/// <summary>Bootstrap in <c>AgreementEngine</c> by a single node, whose seeds may know an existing table.</summary>
+/// <summary>Bootstrap in <c>PaxosEngine</c> by a single node, whose seeds may know an existing table.</summary>
 public sealed class SingleBootstrapNodeTests
 {
     private const string Seed = "127.0.0.1:2";
     private const string Name = "seed.example:7";
     private static readonly TimeSpan Wait = new BootstrapTiming().MissingNodesTimeout;
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
-    private static readonly HistoryId Theirs = new(AgreementCluster.Incarnation, Guid.Empty, 0);
-    private static readonly Guid Seeds = AgreementCluster.Id(2).ReplicaId;
-    private readonly AgreementOutbox _outbox = new();
+    private static readonly HistoryId Theirs = new(PaxosCluster.Incarnation, Guid.Empty, 0);
+    private static readonly Guid Seeds = PaxosCluster.Id(2).ReplicaId;
+    private readonly PaxosOutbox _outbox = new();
     private Instant _now = new(1);
 
     [Theory]
@@ -48,7 +48,7 @@ public sealed class SingleBootstrapNodeTests
         Pass(engine, Wait / 2);
         engine.OnPeers(
             _now,
-            [Peer(new AgreementNotice { ReplicaId = Seeds, HistoryId = Theirs, Configuration = Configuration.Of(3, [AgreementCluster.Id(2)]) })]);
+            [Peer(new PaxosAnnouncement { ReplicaId = Seeds, HistoryId = Theirs, Configuration = Configuration.Of(3, [PaxosCluster.Id(2)]) })]);
         Pass(engine, 2 * Wait);
         Assert.Equal((Theirs, 3), (engine.HistoryId, engine.Configuration?.Epoch));
     }
@@ -58,7 +58,7 @@ public sealed class SingleBootstrapNodeTests
     {
         var engine = Start(isDurable: false, Seed);
         Pass(engine, Wait / 2);
-        engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds, HistoryId = Theirs })]);
+        engine.OnPeers(_now, [Peer(new PaxosAnnouncement { ReplicaId = Seeds, HistoryId = Theirs })]);
         Pass(engine, 2 * Wait);
         Assert.Null(engine.Configuration);
         Assert.Contains(Seed, engine.Diagnosis.DescribeUnavailability(_now), StringComparison.Ordinal);
@@ -69,21 +69,21 @@ public sealed class SingleBootstrapNodeTests
     {
         var engine = Start(isDurable: false, Seed);
         Pass(engine, Wait / 4);
-        engine.OnPeers(_now, [Peer(new AgreementNotice { ReplicaId = Seeds })]);
+        engine.OnPeers(_now, [Peer(new PaxosAnnouncement { ReplicaId = Seeds })]);
         Pass(engine, TimeSpan.FromSeconds(1));
         Assert.Equal(1, engine.Configuration?.Epoch);
     }
 
-    private static AgreementPeer Peer(AgreementNotice notice) =>
-        new(AgreementCluster.Id(2).Node, NodeEndpoint.From(IPAddress.Loopback, 2), PeerPresence.Present, notice);
+    private static PaxosPeer Peer(PaxosAnnouncement notice) =>
+        new(PaxosCluster.Id(2).Node, NodeEndpoint.From(IPAddress.Loopback, 2), PeerPresence.Present, notice);
 
-    private AgreementEngine Start(bool isDurable, params string[] seeds)
+    private PaxosEngine Start(bool isDurable, params string[] seeds)
     {
-        var acceptor = AgreementCluster.Id(1);
-        var engine = new AgreementEngine(
-            new AgreementSetup
+        var acceptor = PaxosCluster.Id(1);
+        var engine = new PaxosEngine(
+            new PaxosSetup
             {
-                Self = AgreementCluster.Life(1),
+                Self = PaxosCluster.Life(1),
                 Acceptor = acceptor,
                 Address = NodeEndpoint.From(IPAddress.Loopback, 1),
                 Cluster = "single",
@@ -99,7 +99,7 @@ public sealed class SingleBootstrapNodeTests
     }
 
     /// <summary>Lets time pass, in which the node talks to itself.</summary>
-    private void Pass(AgreementEngine engine, TimeSpan time)
+    private void Pass(PaxosEngine engine, TimeSpan time)
     {
         for (var end = _now + time; _now < end; _now += Step)
         {
@@ -108,9 +108,9 @@ public sealed class SingleBootstrapNodeTests
             {
                 var (requests, replies) = (_outbox.Requests.ToArray(), _outbox.Replies.ToArray());
                 _outbox.Clear();
-                foreach (var (to, request) in requests.Where(item => item.To == AgreementCluster.Id(1).Node))
+                foreach (var (to, request) in requests.Where(item => item.To == PaxosCluster.Id(1).Node))
                 {
-                    engine.OnRequest(_now, AgreementCluster.Life(1), request);
+                    engine.OnRequest(_now, PaxosCluster.Life(1), request);
                 }
 
                 foreach (var gated in replies.Where(item => item.Reply is not null))

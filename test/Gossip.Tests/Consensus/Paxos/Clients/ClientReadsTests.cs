@@ -10,7 +10,7 @@ public sealed class ClientReadsTests
     private static readonly ClientTiming Timing = new();
     private static readonly Instant Deadline = Instant.Zero + TimeSpan.FromSeconds(30);
 
-    private readonly AgreementCluster _cluster = new(acceptors: 4, seats: 3);
+    private readonly PaxosCluster _cluster = new(acceptors: 4, seats: 3);
     private readonly ClientOutbox _outbox = new();
     private readonly RegisterClient _client;
     private readonly Proposer _writer;
@@ -19,7 +19,7 @@ public sealed class ClientReadsTests
 
     public ClientReadsTests()
     {
-        _client = new RegisterClient(AgreementCluster.Life(9), Timing, new SeededRandom(5), _outbox);
+        _client = new RegisterClient(PaxosCluster.Life(9), Timing, new SeededRandom(5), _outbox);
         _client.Follow(_now, _cluster.Opening.GetRegisterId(default), _cluster.Opening.Configuration);
         _writer = _cluster.Proposer(10);
     }
@@ -95,13 +95,13 @@ public sealed class ClientReadsTests
         var answer = Propose(proposal);
 
         var child = new RegisterId(Guid.NewGuid(), 1);
-        _client.Follow(_now, child, Configuration.Of(1, [AgreementCluster.Id(3)]));
+        _client.Follow(_now, child, Configuration.Of(1, [PaxosCluster.Id(3)]));
         _client.OnAnswer(_now, to, answer);
         Assert.Empty(Results());
         Assert.Equal(child, _client.Register);
         var looks = Take();
         Assert.NotEmpty(looks);
-        Assert.All(looks, request => Assert.Equal((child, AgreementCluster.Id(3)), (request.Register, request.To)));
+        Assert.All(looks, request => Assert.Equal((child, PaxosCluster.Id(3)), (request.Register, request.To)));
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class ClientReadsTests
         _client.Read(_now, new Ticket(2), Deadline);
         Assert.Empty(Take()); // the round may have begun already
         var answer = Propose(proposal);
-        _client.OnAnswer(_now, AgreementCluster.Id(1).Node, answer);
+        _client.OnAnswer(_now, PaxosCluster.Id(1).Node, answer);
         Assert.StartsWith("1=v", Assert.Single(Results()), StringComparison.Ordinal);
 
         Hear(Take());
@@ -168,7 +168,7 @@ public sealed class ClientReadsTests
         Assert.Empty(Take());
 
         Write("later");
-        _client.OnAnswer(_now, AgreementCluster.Id(1).Node, answer);
+        _client.OnAnswer(_now, PaxosCluster.Id(1).Node, answer);
         Assert.DoesNotContain("later", Assert.Single(Results()), StringComparison.Ordinal);
         Hear(Take());
         Assert.Contains("later", Assert.Single(Results()), StringComparison.Ordinal);
@@ -305,22 +305,22 @@ public sealed class ClientReadsTests
         Hear(Take());
         var held = _client.Known!;
         Write("b");
-        var (desk, settled) = (new ProposalHandler(_writer, AgreementCluster.Timing), _cluster.Settled);
+        var (desk, settled) = (new ProposalHandler(_writer, PaxosCluster.Timing), _cluster.Settled);
         settled.Clear();
-        var ask = new Proposal(new Change(new ChangeId(AgreementCluster.Life(8), 1), 1, default), TimeSpan.FromSeconds(1), TakeOver: true, held.Position);
+        var ask = new Proposal(new Change(new ChangeId(PaxosCluster.Life(8), 1), 1, default), TimeSpan.FromSeconds(1), TakeOver: true, held.Position);
         desk.Submit(_cluster.Now, ask);
         _cluster.Run();
         var answer = desk.CreateAnswer(Assert.Single(settled));
 
         Assert.Null(answer.Delta!.Full);
-        Assert.Equal("a b", AgreementCluster.Text(answer.Delta.ApplyTo(held)));
+        Assert.Equal("a b", PaxosCluster.Text(answer.Delta.ApplyTo(held)));
         Assert.Equal(0, desk.WaitingCount);
     }
 
     private static string Name(ClientResult result) =>
-        $"{result.Ticket}={(result.Status == ClientStatus.Done ? AgreementCluster.Text(result.Value) : result.Status)}";
+        $"{result.Ticket}={(result.Status == ClientStatus.Done ? PaxosCluster.Text(result.Value) : result.Status)}";
 
-    private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, AgreementCluster.Change(10, ++_written, text)).Verdict);
+    private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, PaxosCluster.Change(10, ++_written, text)).Verdict);
 
     /// <summary>Each acceptor holds what another proposer wanted, and nothing was chosen.</summary>
     private void Disagree()
@@ -331,7 +331,7 @@ public sealed class ClientReadsTests
             var (heard, unheard) = (_cluster.Ids[i], _cluster.Ids[(i + 2) % 3]);
             _cluster.Loses = request => request is Accept && request.To != heard;
             _cluster.LosesReply = reply => reply is Promise && reply.From == unheard;
-            _cluster.Submit(proposer, AgreementCluster.Change(11 + i, 1, $"v{i}"));
+            _cluster.Submit(proposer, PaxosCluster.Change(11 + i, 1, $"v{i}"));
         }
 
         (_cluster.Loses, _cluster.LosesReply) = (_ => false, _ => false);

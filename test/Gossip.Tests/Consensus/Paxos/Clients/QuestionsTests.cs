@@ -10,7 +10,7 @@ public sealed class QuestionsTests
 {
     private static readonly Instant Deadline = Instant.Zero + TimeSpan.FromSeconds(30);
 
-    private readonly AgreementCluster _cluster = new(acceptors: 4, seats: 3);
+    private readonly PaxosCluster _cluster = new(acceptors: 4, seats: 3);
     private readonly ClientOutbox _outbox = new();
     private readonly Proposer _writer;
     private RegisterClient _client;
@@ -29,7 +29,7 @@ public sealed class QuestionsTests
         Hear(Take());
         Assert.Equal(["1 a"], Results());
         var second = Take();
-        Assert.Equal([2], second.Select(static query => query.Questions?.Items.Length).OfType<int>());
+        Assert.Equal([2], second.Select(static query => query.ReadQueries?.Items.Length).OfType<int>());
         Hear(second);
 
         Assert.Equal(["2 a", "3 a"], Results());
@@ -44,13 +44,13 @@ public sealed class QuestionsTests
         for (var attempt = 0; attempt < 2; attempt++)
         {
             var queries = Take();
-            Hear(queries.Where(static query => query.Questions is not null));
+            Hear(queries.Where(static query => query.ReadQueries is not null));
             Write("b");
-            Hear(queries.Where(static query => query.Questions is null));
+            Hear(queries.Where(static query => query.ReadQueries is null));
             Assert.Empty(Results());
         }
 
-        var handler = new ProposalHandler(_writer, AgreementCluster.Timing, new Echo());
+        var handler = new ProposalHandler(_writer, PaxosCluster.Timing, new Echo());
         _cluster.Settled.Clear();
         handler.Submit(_cluster.Now, Assert.Single(_outbox.Proposals).Proposal);
         _cluster.Run();
@@ -88,7 +88,7 @@ public sealed class QuestionsTests
         var queries = Take();
         Hear(queries);
 
-        Assert.All(queries, static query => Assert.Null(query.Questions));
+        Assert.All(queries, static query => Assert.Null(query.ReadQueries));
         Assert.Same(_cluster[0].Value, Assert.Single(_outbox.Results).Value);
         Assert.Null(_client.Known);
     }
@@ -125,7 +125,7 @@ public sealed class QuestionsTests
         return client;
     }
 
-    private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, AgreementCluster.Change(10, ++_written, text)).Verdict);
+    private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, PaxosCluster.Change(10, ++_written, text)).Verdict);
 
     private void Read(long ticket, Instant? deadline = null) => _client.Read(Instant.Zero, new Ticket(ticket), deadline ?? Deadline, new Text($"{ticket}"));
 
@@ -142,11 +142,11 @@ public sealed class QuestionsTests
         return (Report)reply;
     }
 
-    private void Hear(IEnumerable<Query> queries, int answers = Questions.MaxCount)
+    private void Hear(IEnumerable<Query> queries, int answers = ReadQueries.MaxCount)
     {
         foreach (var query in queries)
         {
-            var findings = query.Questions?.Answer(Instant.Zero, new Echo(), _cluster[_cluster.Ids.IndexOf(query.To)].Value!);
+            var findings = query.ReadQueries?.Answer(Instant.Zero, new Echo(), _cluster[_cluster.Ids.IndexOf(query.To)].Value!);
             _client.OnReply(
                 Instant.Zero,
                 findings is null
@@ -163,14 +163,14 @@ public sealed class QuestionsTests
         return results;
     }
 
-    private sealed record Text(string Value) : IQuestion
+    private sealed record Text(string Value) : IReadQuery
     {
         public byte[] Encode() => Encoding.UTF8.GetBytes(Value);
     }
 
-    private sealed class Echo : IAnswerer
+    private sealed class Echo : IReadQueryHandler
     {
         public byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question) =>
-            [.. question, .. Encoding.UTF8.GetBytes($" {AgreementCluster.Text(value)}")];
+            [.. question, .. Encoding.UTF8.GetBytes($" {PaxosCluster.Text(value)}")];
     }
 }

@@ -6,12 +6,12 @@ namespace Gossip.Tests.Paxos;
 
 public sealed class QuorumReadTests
 {
-    private readonly AgreementCluster _cluster = new(acceptors: 3, seats: 3);
+    private readonly PaxosCluster _cluster = new(acceptors: 3, seats: 3);
 
     [Fact]
     public void Read_returns_the_value_that_a_majority_holds()
     {
-        _cluster.Submit(_cluster.Proposer(10), AgreementCluster.Change(10, 1, "a"));
+        _cluster.Submit(_cluster.Proposer(10), PaxosCluster.Change(10, 1, "a"));
 
         Assert.Equal((ReadStatus.Current, "a"), Read(null, nearest: 0, 0, 1));
         Assert.Equal((ReadStatus.Pending, "?"), Read(null, nearest: 0, 0));
@@ -23,9 +23,9 @@ public sealed class QuorumReadTests
     public void Read_waits_for_a_majority_while_a_change_is_in_progress()
     {
         var proposer = _cluster.Proposer(10);
-        _cluster.Submit(proposer, AgreementCluster.Change(10, 1, "a"));
+        _cluster.Submit(proposer, PaxosCluster.Change(10, 1, "a"));
         _cluster.Loses = request => request.To != _cluster.Ids[0];
-        _cluster.Submit(proposer, AgreementCluster.Change(10, 2, "b"));
+        _cluster.Submit(proposer, PaxosCluster.Change(10, 2, "b"));
 
         Assert.Equal(ReadStatus.Current, Read(null, nearest: 1, 1, 2).Status);
         Assert.Equal(ReadStatus.Pending, Read(null, nearest: 0, 0, 1).Status);
@@ -40,7 +40,7 @@ public sealed class QuorumReadTests
             var proposer = _cluster.Proposer(10 + i);
             _cluster.Loses = request => request is Accept && request.To != _cluster.Ids[i];
             _cluster.LosesReply = reply => reply is Promise && (reply.From == _cluster.Ids[(i + 2) % 3]);
-            _cluster.Submit(proposer, AgreementCluster.Change(10 + i, 1, $"v{i}"));
+            _cluster.Submit(proposer, PaxosCluster.Change(10 + i, 1, $"v{i}"));
         }
 
         Assert.Equal(ReadStatus.Undecided, Read(null, nearest: 0, 0, 1, 2).Status);
@@ -50,7 +50,7 @@ public sealed class QuorumReadTests
     public void Read_of_a_sealed_value_reports_Moved()
     {
         var proposer = _cluster.Proposer(10);
-        _cluster.Submit(proposer, AgreementCluster.Change(10, 1, "a"));
+        _cluster.Submit(proposer, PaxosCluster.Change(10, 1, "a"));
         _cluster.Loses = request => request is Install;
         proposer.TryReconfigure(Instant.Zero, _cluster.Ids[..1]);
         _cluster.Run();
@@ -70,6 +70,6 @@ public sealed class QuorumReadTests
             status = read.OnReply(reply, out value);
         }
 
-        return (status, AgreementCluster.Text(value));
+        return (status, PaxosCluster.Text(value));
     }
 }

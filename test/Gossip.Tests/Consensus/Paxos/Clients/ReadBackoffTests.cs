@@ -16,11 +16,11 @@ public sealed class ReadBackoffTests
 
     public ReadBackoffTests()
     {
-        _client = new RegisterClient(AgreementCluster.Life(9), new ClientTiming(), new SeededRandom(5), _outbox);
+        _client = new RegisterClient(PaxosCluster.Life(9), new ClientTiming(), new SeededRandom(5), _outbox);
         _client.Follow(
             _now,
-            new RegisterId(AgreementCluster.Incarnation, 1),
-            Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => AgreementCluster.Id(seat))));
+            new RegisterId(PaxosCluster.Incarnation, 1),
+            Configuration.Of(1, Enumerable.Range(1, 3).Select(static seat => PaxosCluster.Id(seat))));
         _client.Read(_now, new Ticket(1), Instant.Zero + TimeSpan.FromSeconds(30));
     }
 

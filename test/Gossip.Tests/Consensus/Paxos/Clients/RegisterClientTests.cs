@@ -9,7 +9,7 @@ namespace Gossip.Tests.Paxos;
 public sealed class RegisterClientTests
 {
     private static readonly ClientTiming Timing = new();
-    private static readonly NodeInstance Self = AgreementCluster.Life(9);
+    private static readonly NodeInstance Self = PaxosCluster.Life(9);
     private static readonly Instant Deadline = Instant.Zero + TimeSpan.FromSeconds(30);
     private static readonly NodeId A = new(1), B = new(2), C = new(3);
 
@@ -408,7 +408,7 @@ public sealed class RegisterClientTests
         Assert.Equal((B, sent.Proposal.Change.Id, false), (next.To, next.Proposal.Change.Id, next.Proposal.TakeOver));
 
         Follow(epoch: 1);
-        _client.Follow(_now, new RegisterId(Guid.AllBitsSet, 0), Configuration.Of(0, [AgreementCluster.Id(1)]));
+        _client.Follow(_now, new RegisterId(Guid.AllBitsSet, 0), Configuration.Of(0, [PaxosCluster.Id(1)]));
         Assert.Empty(Take());
         Assert.Equal(2, _client.Register.Epoch);
     }
@@ -453,8 +453,8 @@ public sealed class RegisterClientTests
     private void Follow(long epoch = 1, params int[] seats) =>
         _client.Follow(
             _now,
-            new RegisterId(AgreementCluster.Incarnation, epoch),
-            Configuration.Of(epoch, (seats.Length == 0 ? [1, 2, 3] : seats).Select(seat => AgreementCluster.Id(seat))));
+            new RegisterId(PaxosCluster.Incarnation, epoch),
+            Configuration.Of(epoch, (seats.Length == 0 ? [1, 2, 3] : seats).Select(seat => PaxosCluster.Id(seat))));
 
     private (NodeId To, Proposal Proposal) Change(long ticket)
     {

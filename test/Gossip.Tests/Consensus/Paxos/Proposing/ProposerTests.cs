@@ -6,7 +6,7 @@ namespace Gossip.Tests.Paxos.Proposing;
 
 public sealed class ProposerTests
 {
-    private readonly AgreementCluster _cluster = new(acceptors: 6, seats: 3);
+    private readonly PaxosCluster _cluster = new(acceptors: 6, seats: 3);
 
     [Fact]
     public void Second_change_of_a_proposer_needs_no_Prepare()
@@ -17,10 +17,10 @@ public sealed class ProposerTests
         _cluster.Sent.Clear();
         var second = Submit(proposer, 2, "b");
 
-        Assert.Equal("a b", AgreementCluster.Text(second.Value));
+        Assert.Equal("a b", PaxosCluster.Text(second.Value));
         Assert.All(_cluster.Sent, request => Assert.IsType<Accept>(request));
         Assert.Equal(3, _cluster.Sent.Count);
-        Assert.All(_cluster.Ids[..3], (_, i) => Assert.Equal("a b", AgreementCluster.Text(_cluster[i].Value)));
+        Assert.All(_cluster.Ids[..3], (_, i) => Assert.Equal("a b", PaxosCluster.Text(_cluster[i].Value)));
     }
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class ProposerTests
     {
         var proposer = _cluster.Proposer(10);
         var chosen = Submit(proposer, 1, "a");
-        var handler = new ProposalHandler(proposer, AgreementCluster.Timing);
+        var handler = new ProposalHandler(proposer, PaxosCluster.Timing);
         var ticket = 0;
 
         Assert.InRange(Deltas(size: 1, chosen.Ballot), 1, 4);
@@ -37,7 +37,7 @@ public sealed class ProposerTests
 
         int Deltas(int size, Ballot round) => Enumerable.Range(0, 100).Count(_ =>
         {
-            var change = new Change(new ChangeId(AgreementCluster.Life(9), (ulong)++ticket), 1, new byte[size]);
+            var change = new Change(new ChangeId(PaxosCluster.Life(9), (ulong)++ticket), 1, new byte[size]);
             handler.Submit(_cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), TakeOver: false, chosen.Value!.Position));
             return handler.CreateAnswer(chosen with { Ticket = new Ticket(ticket), Ballot = round }).Delta is not null;
         });
@@ -52,8 +52,8 @@ public sealed class ProposerTests
         Submit(proposer, 2, "b");
 
         _cluster.Deaf.Clear();
-        Assert.Equal("a b c", AgreementCluster.Text(Submit(proposer, 3, "c").Value));
-        Assert.Equal("a b c", AgreementCluster.Text(_cluster[2].Value)); // its reply came after the others had decided
+        Assert.Equal("a b c", PaxosCluster.Text(Submit(proposer, 3, "c").Value));
+        Assert.Equal("a b c", PaxosCluster.Text(_cluster[2].Value)); // its reply came after the others had decided
         Assert.Equal(_cluster[0].PromisedBallot, _cluster[2].PromisedBallot);
     }
 
@@ -65,7 +65,7 @@ public sealed class ProposerTests
         var (first, second) = (_cluster.Proposer(10), _cluster.Proposer(11));
         Submit(first, 1, "a");
         Submit(first, 2, "b");
-        var dead = AgreementCluster.Life(10).Id;
+        var dead = PaxosCluster.Life(10).Id;
         _cluster.Deaf.Add(_cluster.Ids[0]);
         var lost = isToldFirst ? default : _cluster.Ids[2];
         _cluster.Loses = request =>
@@ -77,7 +77,7 @@ public sealed class ProposerTests
 
             return request.To == lost;
         };
-        var settled = _cluster.Submit(second, AgreementCluster.Change(11, 1, "c"));
+        var settled = _cluster.Submit(second, PaxosCluster.Change(11, 1, "c"));
         if (!isToldFirst)
         {
             Assert.Equal(default, settled); // one refused, and the rival may be alive
@@ -86,7 +86,7 @@ public sealed class ProposerTests
             _cluster.Run();
         }
 
-        Assert.Equal("a b c", AgreementCluster.Text(_cluster.Settled[^1].Value));
+        Assert.Equal("a b c", PaxosCluster.Text(_cluster.Settled[^1].Value));
         Assert.Equal(Instant.Zero, _cluster.Now);
     }
 
@@ -97,7 +97,7 @@ public sealed class ProposerTests
         Submit(first, 1, "a");
         _cluster.Deaf.Add(_cluster.Ids[2]);
         _cluster.Loses = request => request.To == _cluster.Ids[0];
-        Assert.Equal(default, _cluster.Submit(second, AgreementCluster.Change(11, 1, "b")));
+        Assert.Equal(default, _cluster.Submit(second, PaxosCluster.Change(11, 1, "b")));
 
         second.OnUnreachable(_cluster.Now, _cluster.Ids[0].Node);
         _cluster.Run();
@@ -115,10 +115,10 @@ public sealed class ProposerTests
         var (first, second) = (_cluster.Proposer(10), _cluster.Proposer(11));
         Submit(first, 1, "a");
 
-        Assert.Equal("a b", AgreementCluster.Text(_cluster.Insist(second, AgreementCluster.Change(11, 1, "b")).Value));
+        Assert.Equal("a b", PaxosCluster.Text(_cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Value));
         var late = Submit(first, 2, "c");
-        Assert.Equal((Verdict.NotLeader, AgreementCluster.Life(11)), (late.Verdict, late.Leader));
-        Assert.Equal(Verdict.NotLeader, _cluster.Submit(first, AgreementCluster.Change(10, 2, "c"), insist: false).Verdict);
+        Assert.Equal((Verdict.NotLeader, PaxosCluster.Life(11)), (late.Verdict, late.Leader));
+        Assert.Equal(Verdict.NotLeader, _cluster.Submit(first, PaxosCluster.Change(10, 2, "c"), insist: false).Verdict);
     }
 
     [Theory]
@@ -129,13 +129,13 @@ public sealed class ProposerTests
     {
         var (first, second) = (_cluster.Proposer(10), _cluster.Proposer(11));
         Submit(first, 1, "a");
-        _cluster.Insist(second, AgreementCluster.Change(11, 1, "b"));
+        _cluster.Insist(second, PaxosCluster.Change(11, 1, "b"));
         Assert.Equal(Verdict.NotLeader, Submit(first, 2, "c").Verdict);
-        _cluster.Pass(AgreementCluster.Timing.BackoffMax);
+        _cluster.Pass(PaxosCluster.Timing.BackoffMax);
 
-        first.OnRedirect(AgreementCluster.Life(from).Id, AgreementCluster.Life(to));
+        first.OnRedirect(PaxosCluster.Life(from).Id, PaxosCluster.Life(to));
 
-        var outcome = _cluster.Submit(first, AgreementCluster.Change(10, 2, "c"), insist: false);
+        var outcome = _cluster.Submit(first, PaxosCluster.Change(10, 2, "c"), insist: false);
         Assert.Equal(isDecided ? Verdict.Decided : Verdict.NotLeader, outcome.Verdict);
     }
 
@@ -148,8 +148,8 @@ public sealed class ProposerTests
         Assert.Empty(_cluster.Settled);
 
         _cluster.Loses = request => request.To == _cluster.Ids[2];
-        Assert.Equal("a b", AgreementCluster.Text(_cluster.Insist(second, AgreementCluster.Change(11, 1, "b")).Value));
-        Assert.Equal("a b", AgreementCluster.Text(_cluster.Insist(second, AgreementCluster.Change(10, 1, "a")).Value));
+        Assert.Equal("a b", PaxosCluster.Text(_cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Value));
+        Assert.Equal("a b", PaxosCluster.Text(_cluster.Insist(second, PaxosCluster.Change(10, 1, "a")).Value));
     }
 
     [Fact]
@@ -158,9 +158,9 @@ public sealed class ProposerTests
         var (first, second) = (_cluster.Proposer(10), _cluster.Proposer(11));
         var answer = Submit(first, 1, "a").Result.ToArray();
 
-        var again = _cluster.Insist(second, AgreementCluster.Change(10, 1, "a"));
+        var again = _cluster.Insist(second, PaxosCluster.Change(10, 1, "a"));
 
-        Assert.Equal((Verdict.Decided, "a"), (again.Verdict, AgreementCluster.Text(again.Value)));
+        Assert.Equal((Verdict.Decided, "a"), (again.Verdict, PaxosCluster.Text(again.Value)));
         Assert.Equal(answer, again.Result.ToArray());
     }
 
@@ -168,10 +168,10 @@ public sealed class ProposerTests
     public void Change_that_its_client_abandoned_is_void()
     {
         var proposer = _cluster.Proposer(10);
-        _cluster.Submit(proposer, AgreementCluster.Change(10, 5, "e", first: 5));
+        _cluster.Submit(proposer, PaxosCluster.Change(10, 5, "e", first: 5));
 
         Assert.Equal(Verdict.Stale, Submit(proposer, 4, "d").Verdict);
-        Assert.Equal("e", AgreementCluster.Text(proposer.Chosen));
+        Assert.Equal("e", PaxosCluster.Text(proposer.Chosen));
     }
 
     [Fact]
@@ -196,11 +196,11 @@ public sealed class ProposerTests
         _cluster.Deaf.Add(_cluster.Ids[2]);
         Submit(first, 1, "a");
         _cluster.Loses = request => request.To != _cluster.Ids[0];
-        _cluster.Submit(second, AgreementCluster.Change(11, 1, "b")); // promised by the first acceptor only, and gone
-        _cluster.Loses = request => request.To == _cluster.Ids[0] && request is Prepare { Ballot.Proposer: var by } && by.Id == AgreementCluster.Life(11).Id;
+        _cluster.Submit(second, PaxosCluster.Change(11, 1, "b")); // promised by the first acceptor only, and gone
+        _cluster.Loses = request => request.To == _cluster.Ids[0] && request is Prepare { Ballot.Proposer: var by } && by.Id == PaxosCluster.Life(11).Id;
 
         Submit(first, 2, "c");
-        _cluster.Pass(AgreementCluster.Timing.ResendInterval * 2);
+        _cluster.Pass(PaxosCluster.Timing.ResendInterval * 2);
 
         Assert.Contains(_cluster.Settled, settled => settled.Verdict == Verdict.NotLeader);
         Assert.Equal(Verdict.Decided, Submit(first, 2, "c").Verdict);
@@ -212,21 +212,21 @@ public sealed class ProposerTests
         var (first, second) = (_cluster.Proposer(10), _cluster.Proposer(11));
         Submit(first, 1, "a");
         _cluster.Loses = request => request.To != _cluster.Ids[2];
-        _cluster.Submit(second, AgreementCluster.Change(11, 1, "x"));
+        _cluster.Submit(second, PaxosCluster.Change(11, 1, "x"));
         _cluster.Loses = request => request is Prepare;
         for (ulong i = 2; i < 6; i++)
         {
             Submit(first, i, $"v{i}");
         }
 
-        Assert.Equal("a v2 v3 v4 v5", AgreementCluster.Text(_cluster[2].Value));
+        Assert.Equal("a v2 v3 v4 v5", PaxosCluster.Text(_cluster[2].Value));
     }
 
     [Fact]
     public void Replies_of_an_unknown_acceptor_are_ignored()
     {
         var proposer = _cluster.Proposer(10);
-        var elsewhere = Configuration.Of(9, [AgreementCluster.Id(9)]);
+        var elsewhere = Configuration.Of(9, [PaxosCluster.Id(9)]);
         _cluster.Loses = request => request is Accept;
         Submit(proposer, 1, "a");
         for (ulong tag = 0; tag < 8; tag++)
@@ -237,16 +237,16 @@ public sealed class ProposerTests
                 new NeedsBase(Ballot.None, Position.None),
                 new Accepted(Ballot.None),
                 new Staged(Position.None),
-                new Absent(AgreementCluster.Id(9), default, null),
+                new Absent(PaxosCluster.Id(9), default, null),
                 new Moved(proposer.Register with { Epoch = 9 }, elsewhere),
             })
             {
-                proposer.OnReply(_cluster.Now, reply with { From = AgreementCluster.Id(9), Tag = tag });
+                proposer.OnReply(_cluster.Now, reply with { From = PaxosCluster.Id(9), Tag = tag });
             }
         }
 
         _cluster.Loses = _ => false;
-        _cluster.Pass(AgreementCluster.Timing.ResendInterval);
+        _cluster.Pass(PaxosCluster.Timing.ResendInterval);
         Assert.Equal(Verdict.Decided, Assert.Single(_cluster.Settled).Verdict);
     }
 
@@ -257,14 +257,14 @@ public sealed class ProposerTests
         Submit(proposer, 1, "a");
         for (ulong i = 1; i < 30; i++)
         {
-            _cluster.Pass(AgreementCluster.Timing.SessionRetention / 8);
-            _cluster.Submit(proposer, AgreementCluster.Change(20, i, $"v{i}", first: i));
+            _cluster.Pass(PaxosCluster.Timing.SessionRetention / 8);
+            _cluster.Submit(proposer, PaxosCluster.Change(20, i, $"v{i}", first: i));
         }
 
-        Assert.False(proposer.Chosen!.Sessions.Contains(AgreementCluster.Life(10)));
-        Assert.True(proposer.Chosen.Sessions.Contains(AgreementCluster.Life(20)));
+        Assert.False(proposer.Chosen!.Sessions.Contains(PaxosCluster.Life(10)));
+        Assert.True(proposer.Chosen.Sessions.Contains(PaxosCluster.Life(20)));
         Assert.Single(proposer.Chosen.Sessions.All.Single().Value.Results);
     }
 
-    private ProposalOutcome Submit(Proposer proposer, ulong sequence, string text) => _cluster.Submit(proposer, AgreementCluster.Change(10, sequence, text));
+    private ProposalOutcome Submit(Proposer proposer, ulong sequence, string text) => _cluster.Submit(proposer, PaxosCluster.Change(10, sequence, text));
 }

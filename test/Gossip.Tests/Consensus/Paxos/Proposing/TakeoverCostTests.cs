@@ -12,7 +12,7 @@ public sealed class TakeoverCostTests
     public void Voter_that_takes_over_is_not_sent_what_it_has_accepted()
     {
         List<ValueDelta> promised = [];
-        var cluster = new AgreementEngines
+        var cluster = new PaxosEngines
         {
             Intercept = member =>
                 promised.AddRange(member.Outbox.Replies.Select(static sent => sent.Reply).OfType<Promise>().Select(static promise => promise.Delta)),

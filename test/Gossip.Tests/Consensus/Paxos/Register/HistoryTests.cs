@@ -13,12 +13,12 @@ public sealed class HistoryTests
     public void History_keeps_only_as_many_batches_as_one_frame_can_hold()
     {
         var history = new History();
-        var cluster = new AgreementCluster(acceptors: 1, seats: 1);
+        var cluster = new PaxosCluster(acceptors: 1, seats: 1);
         var value = cluster.Opening;
         List<RegisterValue> values = [value];
         for (var i = 1UL; i <= 64; i++)
         {
-            var batch = new Batch { Changes = [new Change(new ChangeId(AgreementCluster.Life(9), i), i, new byte[LargeBody])] };
+            var batch = new Batch { Changes = [new Change(new ChangeId(PaxosCluster.Life(9), i), i, new byte[LargeBody])] };
             var next = new RegisterValue
             {
                 HistoryId = value.HistoryId,
@@ -45,15 +45,15 @@ public sealed class HistoryTests
     [Fact]
     public void Proposer_refuses_changes_when_too_many_bytes_are_waiting()
     {
-        var cluster = new AgreementCluster(acceptors: 3, seats: 3);
+        var cluster = new PaxosCluster(acceptors: 3, seats: 3);
         cluster.Deaf.UnionWith(cluster.Ids);
-        var desk = new ProposalHandler(cluster.Proposer(1), AgreementCluster.Timing);
+        var desk = new ProposalHandler(cluster.Proposer(1), PaxosCluster.Timing);
         const int Large = 3 * 1024 * 1024;
         ProposalAnswer? refused = null;
         var taken = 0;
         for (; refused is null; taken++)
         {
-            var change = new Change(new ChangeId(AgreementCluster.Life(9), (ulong)taken + 1), 1, new byte[Large]);
+            var change = new Change(new ChangeId(PaxosCluster.Life(9), (ulong)taken + 1), 1, new byte[Large]);
             refused = desk.Submit(cluster.Now, new Proposal(change, TimeSpan.FromSeconds(5), TakeOver: true, Position.None));
             Assert.True(taken < 64);
         }
@@ -66,9 +66,9 @@ public sealed class HistoryTests
     [Fact]
     public void Answer_larger_than_a_frame_is_not_given_to_the_transport()
     {
-        var links = new Gossip.PaxosHost.AgreementLinks(
-            new StubContext(), AgreementCluster.Life(1), Gossip.Tables.TableFormat.Instance, Gossip.Tables.NodeTable.Role);
-        var large = new ProposalAnswer(new ChangeId(AgreementCluster.Life(2), 1), Verdict.Decided, new byte[Gossip.Messaging.MessageLimits.MaxFrameSize]);
+        var links = new Gossip.PaxosHost.PaxosTransport(
+            new StubContext(), PaxosCluster.Life(1), Gossip.Tables.TableFormat.Instance, Gossip.Tables.NodeTable.Role);
+        var large = new ProposalAnswer(new ChangeId(PaxosCluster.Life(2), 1), Verdict.Decided, new byte[Gossip.Messaging.MessageLimits.MaxFrameSize]);
         Assert.False(links.Send(large));
     }
 }

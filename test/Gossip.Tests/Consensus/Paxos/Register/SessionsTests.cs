@@ -10,7 +10,7 @@ public sealed class SessionsTests
 {
     private const int Large = 4096;
     private const int Nodes = 10_000;
-    private readonly AgreementCluster _cluster = new(acceptors: 3, seats: 3);
+    private readonly PaxosCluster _cluster = new(acceptors: 3, seats: 3);
 
     [Fact]
     public void Client_at_its_result_limit_gets_Busy_and_keeps_all_results()
@@ -30,7 +30,7 @@ public sealed class SessionsTests
         Assert.Equal(before, _cluster[0].Value!.Position);
 
         // Others are not held up by it, nor is the client once it waits for less.
-        Assert.Equal(Verdict.Decided, Submit(AgreementCluster.Change(2, 1, "other")).Verdict);
+        Assert.Equal(Verdict.Decided, Submit(PaxosCluster.Change(2, 1, "other")).Verdict);
         Assert.Equal(Verdict.Decided, Submit(LargeChange((ulong)decided.Count + 1, first: 2)).Verdict);
 
         ProposalOutcome Submit(Change change) => _cluster.Submit(proposer, change);
@@ -57,9 +57,9 @@ public sealed class SessionsTests
         Assert.Equal(Verdict.Busy, _cluster.Submit(proposer, LargeChange(1, client: client + 1)).Verdict);
         Assert.Equal(LargeChange(1, client: 1).Body, _cluster.Submit(proposer, LargeChange(1, client: 1)).Result);
 
-        for (var pass = TimeSpan.Zero; pass < 2 * AgreementCluster.Timing.SessionRetention; pass += AgreementCluster.Timing.SessionRetention / 8)
+        for (var pass = TimeSpan.Zero; pass < 2 * PaxosCluster.Timing.SessionRetention; pass += PaxosCluster.Timing.SessionRetention / 8)
         {
-            _cluster.Pass(AgreementCluster.Timing.SessionRetention / 8);
+            _cluster.Pass(PaxosCluster.Timing.SessionRetention / 8);
             last = _cluster.Submit(proposer, LargeChange(1, client: client + 1));
         }
 
@@ -71,13 +71,13 @@ public sealed class SessionsTests
     {
         var value = new RegisterValue
         {
-            HistoryId = new HistoryId(AgreementCluster.Incarnation, Guid.Empty, 0),
+            HistoryId = new HistoryId(PaxosCluster.Incarnation, Guid.Empty, 0),
             Configuration = Configuration.Of(1, _cluster.Ids),
             Position = Position.None,
             Sessions = Sessions.None,
             State = new TableState { Version = new TableVersion(int.MaxValue - (2 * Nodes), uint.MaxValue), Rows = TableState.Empty.Rows },
         };
-        var evaluation = new Evaluation(value);
+        var evaluation = new BatchEvaluator(value);
         var (number, stamp) = (int.MaxValue - (2 * Nodes), (long)uint.MaxValue);
 
         // Sessions of many nodes with real generations, and one with the highest number of unfinished changes.
@@ -95,11 +95,11 @@ public sealed class SessionsTests
         Assert.InRange(after.Encoded.Length - after.State.Save().Length, after.Sessions.Bytes / 2, MessageLimits.MaxPayloadSize - TableLimits.MaxBytes);
 
         Change Insert(int node, ulong sequence) => new(
-            new ChangeId(AgreementCluster.Life(node, (ulong)DateTimeOffset.UnixEpoch.AddYears(56).ToUnixTimeMilliseconds()), sequence),
+            new ChangeId(PaxosCluster.Life(node, (ulong)DateTimeOffset.UnixEpoch.AddYears(56).ToUnixTimeMilliseconds()), sequence),
             1,
             TableFormat.Encode(new InsertRow(new TableVersion(number++, stamp++), $"{node}.{sequence}", new byte[1], IsTerminal: false, Floor: 0)));
     }
 
     private static Change LargeChange(ulong sequence, ulong first = 1, int client = 1) =>
-        AgreementCluster.Change(client, sequence, $"{client}.{sequence}".PadRight(Large), first);
+        PaxosCluster.Change(client, sequence, $"{client}.{sequence}".PadRight(Large), first);
 }

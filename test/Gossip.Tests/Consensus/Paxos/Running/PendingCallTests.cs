@@ -11,7 +11,7 @@ public sealed class PendingCallTests
     private const int Rounds = 1000;
     private static readonly ClientResult Done = new(new Ticket(1), ClientStatus.Done);
 
-    private static readonly ResumingCallers Callers = new(TimeProvider.System, static () => { });
+    private static readonly CompletionBatcher Callers = new(TimeProvider.System, static () => { });
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

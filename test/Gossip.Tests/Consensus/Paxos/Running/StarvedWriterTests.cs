@@ -17,7 +17,7 @@ public sealed class StarvedWriterTests
     {
         using var answered = new ManualResetEventSlim();
         await using var writer = new StorageWriter(new BadDisk(), _ => { }, TimeProvider.System);
-        var record = new PromiseRecord(new Ballot(1, AgreementCluster.Life(1)));
+        var record = new PromiseRecord(new Ballot(1, PaxosCluster.Life(1)));
 
         await StarvedPool.DuringAsync(() =>
         {

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Paxos.Running;
 [Real]
 public sealed class StorageWriterTests
 {
-    private static readonly PromiseRecord Record = new(new Ballot(1, AgreementCluster.Life(1)));
+    private static readonly PromiseRecord Record = new(new Ballot(1, PaxosCluster.Life(1)));
     private static readonly CheckpointRecord Checkpoint = new(default, default, default, default, null);
 
     [Fact]

@@ -18,10 +18,10 @@ public sealed partial class DiskStorageTests
         var before = await WriteAsync(3);
         var log = Log();
         var whole = await ReadFramesAsync();
-        var mark = await File.ReadAllBytesAsync(Path.Combine(_path, FlushMark.FileName), TestContext.Current.CancellationToken);
+        var mark = await File.ReadAllBytesAsync(Path.Combine(_path, FlushWatermark.FileName), TestContext.Current.CancellationToken);
         await AppendAsync(before, 1);
         var longer = await ReadFramesAsync();
-        await File.WriteAllBytesAsync(Path.Combine(_path, FlushMark.FileName), mark, TestContext.Current.CancellationToken); // the flush did not return
+        await File.WriteAllBytesAsync(Path.Combine(_path, FlushWatermark.FileName), mark, TestContext.Current.CancellationToken); // the flush did not return
         Assert.True(longer.Length > whole.Length);
         for (var length = whole.Length; length <= longer.AsSpan().LastIndexOfAnyExcept((byte)0); length++)
         {
@@ -52,7 +52,7 @@ public sealed partial class DiskStorageTests
     {
         await WriteAsync(3);
         var bytes = await ReadFramesAsync();
-        File.Delete(Path.Combine(_path, FlushMark.FileName));
+        File.Delete(Path.Combine(_path, FlushWatermark.FileName));
         var spoiled = PromiseFrameBytes + 1;
         await File.WriteAllBytesAsync(Log(), [.. bytes[..^spoiled], .. Enumerable.Repeat((byte)0xa5, spoiled)], TestContext.Current.CancellationToken);
         Assert.Equal(TableStoreFailure.Damaged, Assert.Throws<TableStoreException>(() => Open()).Failure);

@@ -130,7 +130,7 @@ internal sealed class StoredVoter : IAsyncDisposable
     /// <summary>Accepts a batch that writes one of ten entries.</summary>
     public Task WriteAsync(int size = 200)
     {
-        var evaluation = new Evaluation(Acceptor.Value!);
+        var evaluation = new BatchEvaluator(Acceptor.Value!);
         Assert.True(evaluation.ApplyMaintenance(Set($"k{_writes % 10}", size, (byte)++_writes)));
         var (batch, value) = evaluation.Finish(default, [], []);
         return AppendAsync(Accept(new ValueDelta(Acceptor.Value!.Position, [batch], null, value.Position)) with { Value = value });

@@ -14,7 +14,7 @@ public sealed class LateVoteTests
     {
         List<Accept> sent = [];
         HashSet<Position?> learned = [];
-        var cluster = new AgreementEngines
+        var cluster = new PaxosEngines
         {
             Intercept = member =>
             {

@@ -31,7 +31,7 @@ public sealed class QuorumLossTests
     [Fact]
     public void Voters_that_left_are_lost_only_if_they_stored_in_memory()
     {
-        AgreementPeer[] left = [Left(0), Left(1)];
+        PaxosPeer[] left = [Left(0), Left(1)];
         Assert.False(Of(left).IsProven);
         Assert.True(Of([.. left.Select(peer => peer with { Notice = peer.Notice! with { IsDurable = false } })]).IsProven);
     }
@@ -46,14 +46,14 @@ public sealed class QuorumLossTests
         var former = Configuration.Of(4, [Acceptor(3, replica: 9), Acceptor(1), Acceptor(2)]);
         engine.Hears(LonelyEngine.Here(0, tells: former));
         Assert.Equal(4, engine.Engine.Notice.LostStorageEpoch);
-        Assert.Equal(4, AgreementNotice.Read(engine.Engine.Notice.Encode())!.LostStorageEpoch);
+        Assert.Equal(4, PaxosAnnouncement.Read(engine.Engine.Notice.Encode())!.LostStorageEpoch);
     }
 
-    private static QuorumLoss Of(params AgreementPeer[] peers) =>
+    private static QuorumLoss Of(params PaxosPeer[] peers) =>
         QuorumLoss.Assess(Seats, LonelyEngine.HistoryId.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
 
-    private static AgreementPeer[] Says(AgreementPeer[] peers, long epoch) =>
+    private static PaxosPeer[] Says(PaxosPeer[] peers, long epoch) =>
         [.. peers.Select(peer => peer with { Notice = peer.Notice! with { LostStorageEpoch = epoch } })];
 
-    private static AgreementPeer Left(int node) => LonelyEngine.Here(node) with { Presence = PeerPresence.Left };
+    private static PaxosPeer Left(int node) => LonelyEngine.Here(node) with { Presence = PeerPresence.Left };
 }

@@ -6,10 +6,10 @@ using static Gossip.Simulation.Registers.BootstrapSetup;
 
 namespace Gossip.Tests.Paxos.Succession;
 
-/// <summary>Succession of the table in <c>AgreementEngine</c>, after voters lost their stores.</summary>
+/// <summary>Succession of the table in <c>PaxosEngine</c>, after voters lost their stores.</summary>
 public sealed class SuccessionTests
 {
-    private AgreementEngines _cluster = new();
+    private PaxosEngines _cluster = new();
 
     public static TheoryData<ulong> Seeds => new() { 1, 2, 3, 4, 5 };
 
@@ -32,7 +32,7 @@ public sealed class SuccessionTests
         Assert.Equal(version.Stamp + TableState.SuccessorJump, after.Version.Stamp);
         Assert.True(_cluster.Insert(3, "c"));
         Assert.Equal(after.Version.Number + 1, _cluster.Read(1)!.Version.Number);
-        Assert.True(_cluster.Saw(3, AgreementEventKind.Lost) && _cluster.Saw(3, AgreementEventKind.Superseded));
+        Assert.True(_cluster.Saw(3, PaxosEventKind.Lost) && _cluster.Saw(3, PaxosEventKind.Superseded));
         Assert.True(_cluster[0].Engine.Configuration!.Acceptors.Length >= 3);
     }
 
@@ -41,7 +41,7 @@ public sealed class SuccessionTests
     [MemberData(nameof(Seeds))]
     public void Nonvoter_saves_its_own_write_when_the_only_voter_restarts(ulong seed)
     {
-        _cluster = new AgreementEngines(seed);
+        _cluster = new PaxosEngines(seed);
         _cluster.Start(0, Plan(BootstrapMode.Developer));
         _cluster.Start(1, Plan(BootstrapMode.Developer));
         _cluster.Run(10);
@@ -81,7 +81,7 @@ public sealed class SuccessionTests
 
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Incarnation);
         Assert.True(_cluster[0].Engine.IsVoter);
-        Assert.DoesNotContain(_cluster.Members.Keys, node => _cluster.Saw(node, AgreementEventKind.Lost));
+        Assert.DoesNotContain(_cluster.Members.Keys, node => _cluster.Saw(node, PaxosEventKind.Lost));
         Assert.Equal("a b", _cluster.Keys(0));
     }
 
@@ -95,7 +95,7 @@ public sealed class SuccessionTests
 
         Assert.Equal(parent.Incarnation, _cluster[2].Engine.HistoryId.Incarnation);
         Assert.Null(_cluster.Read(3));
-        Assert.False(_cluster.Saw(2, AgreementEventKind.Lost));
+        Assert.False(_cluster.Saw(2, PaxosEventKind.Lost));
 
         _cluster.Heal();
         _cluster.Run(10);
@@ -135,7 +135,7 @@ public sealed class SuccessionTests
 
         Assert.Equal(_cluster[0].Engine.Configuration, _cluster[3].Engine.Configuration);
         _cluster.Run(100);
-        Assert.False(_cluster.Saw(3, AgreementEventKind.Lost));
+        Assert.False(_cluster.Saw(3, PaxosEventKind.Lost));
         _cluster.Heal();
         _cluster.Run(5);
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3).Incarnation);
@@ -173,7 +173,7 @@ public sealed class SuccessionTests
         _cluster.Run(90);
 
         Assert.Equal(parent.Incarnation, AllAgree(0, 1, 2, 3, 4, 5).Incarnation);
-        Assert.DoesNotContain(_cluster.Members.Keys, node => _cluster.Saw(node, AgreementEventKind.RivalSuccessor));
+        Assert.DoesNotContain(_cluster.Members.Keys, node => _cluster.Saw(node, PaxosEventKind.RivalSuccessor));
         Assert.All(
             _cluster.Members.Values,
             member => Assert.True(member.Engine.Acceptor.Register is var register && (register.Epoch == 0 || register.Id == parent.Incarnation)));
@@ -215,7 +215,7 @@ public sealed class SuccessionTests
         _cluster.Run(2);
 
         Assert.Equal(isClient ? "new" : "?", _cluster.Keys(4));
-        Assert.Equal(isClient, _cluster.Saw(4, AgreementEventKind.Adopted));
+        Assert.Equal(isClient, _cluster.Saw(4, PaxosEventKind.Adopted));
         Assert.Equal(isClient, _cluster[4].Engine.Diagnosis.DescribeSupersedingRegister() is null);
     }
 
@@ -257,18 +257,18 @@ public sealed class SuccessionTests
     public void Retry_in_the_successor_gets_the_answer_of_the_lost_register()
     {
         var historyId = new HistoryId(new Guid(3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3), Guid.NewGuid(), 1);
-        var change = AgreementCluster.Change(9, 4, "won");
+        var change = PaxosCluster.Change(9, 4, "won");
         var start = RegisterValue.CreateInitial(Configuration.Of(0, [Acceptor(0)]), TableState.Empty);
-        var evaluation = new Evaluation(start);
-        var sessions = AgreementFormatTests.SessionsWith(change, "kept"u8.ToArray());
+        var evaluation = new BatchEvaluator(start);
+        var sessions = PaxosFormatTests.SessionsWith(change, "kept"u8.ToArray());
         const int MostOfAll = Sessions.MaxSessionBytes - 1024;
         for (var client = 10; sessions.Bytes + MostOfAll <= Sessions.MaxBytes; client++)
         {
-            sessions = AgreementFormatTests.SessionsWith(AgreementCluster.Change(client, 1, ""), new byte[MostOfAll - 100], sessions);
+            sessions = PaxosFormatTests.SessionsWith(PaxosCluster.Change(client, 1, ""), new byte[MostOfAll - 100], sessions);
         }
 
         // There is no room for one more.
-        sessions = AgreementFormatTests.SessionsWith(AgreementCluster.Change(99, 1, ""), new byte[Sessions.MaxBytes - sessions.Bytes - 100], sessions);
+        sessions = PaxosFormatTests.SessionsWith(PaxosCluster.Change(99, 1, ""), new byte[Sessions.MaxBytes - sessions.Bytes - 100], sessions);
         evaluation.Inherit(sessions);
         Assert.Equal(
             ChangeOutcome.Applied,
@@ -285,7 +285,7 @@ public sealed class SuccessionTests
     /// <summary>Three seeds in memory and a member that is none; the table has two rows.</summary>
     private HistoryId Found(ulong seed)
     {
-        _cluster = new AgreementEngines(seed);
+        _cluster = new PaxosEngines(seed);
         for (var node = 0; node < 3; node++)
         {
             _cluster.Start(node, Listed(3));

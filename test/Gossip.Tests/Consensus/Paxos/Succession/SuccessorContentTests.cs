@@ -10,8 +10,8 @@ namespace Gossip.Tests.Paxos.Succession;
 /// <summary>The value with which a successor starts. A chosen value is kept if any reachable member holds it.</summary>
 public sealed class SuccessorContentTests
 {
-    private static readonly Ballot Low = new(3, AgreementCluster.Life(1));
-    private static readonly Ballot High = new(4, AgreementCluster.Life(2));
+    private static readonly Ballot Low = new(3, PaxosCluster.Life(1));
+    private static readonly Ballot High = new(4, PaxosCluster.Life(2));
 
     [Fact]
     public void Higher_ballot_wins_over_a_higher_revision()
@@ -45,7 +45,7 @@ public sealed class SuccessorContentTests
     [Fact]
     public void Member_that_only_read_knows_the_ballot_of_its_value()
     {
-        var cluster = new AgreementEngines(5);
+        var cluster = new PaxosEngines(5);
         for (var node = 0; node < 3; node++)
         {
             cluster.Start(node, Listed(3));
@@ -112,7 +112,7 @@ public sealed class SuccessorContentTests
     private static RegisterCopy? Search(RegisterCopy own, RegisterCopy other)
     {
         var search = new RegisterCopySearch(LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), own);
-        AgreementPeer[] peers = [LonelyEngine.Here(2), LonelyEngine.Here(3)];
+        PaxosPeer[] peers = [LonelyEngine.Here(2), LonelyEngine.Here(3)];
         Assert.Null(search.Update(Instant.Zero, peers, [], fetch: true));
         Assert.True(search.OnReply(other));
         return search.Update(new Instant(1), peers, [], fetch: true);

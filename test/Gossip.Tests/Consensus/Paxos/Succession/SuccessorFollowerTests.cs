@@ -10,7 +10,7 @@ namespace Gossip.Tests.Paxos.Succession;
 /// <summary>A node that followed a successor never votes in the earlier register again, not even after a restart.</summary>
 public sealed class SuccessorFollowerTests
 {
-    private readonly AgreementEngines _cluster = new(21);
+    private readonly PaxosEngines _cluster = new(21);
 
     [Fact]
     public void Majority_of_old_voters_stays_with_the_successor_after_a_restart()

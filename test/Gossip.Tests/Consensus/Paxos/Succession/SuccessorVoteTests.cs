@@ -90,7 +90,7 @@ public sealed class SuccessorVoteTests
     [InlineData(true)]
     public void Corrected_list_is_used_unless_the_store_made_a_promise(bool hasPromised)
     {
-        var cluster = new AgreementEngines(5);
+        var cluster = new PaxosEngines(5);
         cluster.Start(0, Listed(3), isDurable: true);
         cluster.Start(1, Listed(3), isDurable: true);
         for (var turn = 0; turn < 2000 && cluster[0].Engine.Acceptor.Value is null; turn++)
@@ -122,10 +122,10 @@ public sealed class SuccessorVoteTests
         var engine = new LonelyEngine(2, then: then, isDurable: false);
         engine.Hears(Founder(0), Founder(1));
         engine.Wait(10);
-        Assert.Contains(engine.Outbox.Events, happened => happened.Kind == AgreementEventKind.Lost);
+        Assert.Contains(engine.Outbox.Events, happened => happened.Kind == PaxosEventKind.Lost);
         return engine;
 
-        static AgreementPeer Founder(int node) => LonelyEngine.Here(node, store: 2) is var peer
+        static PaxosPeer Founder(int node) => LonelyEngine.Here(node, store: 2) is var peer
             ? peer with { Notice = peer.Notice! with { LostStorageEpoch = LonelyEngine.Seats.Epoch, BootstrapList = Successors.Id, BootstrapIndex = node } }
             : peer;
     }

@@ -17,7 +17,7 @@ public sealed class SuccessorVotersTests
     [Fact]
     public void Nodes_with_two_bootstrap_lists_create_no_successor_and_say_why()
     {
-        var cluster = new AgreementEngines(31);
+        var cluster = new PaxosEngines(31);
         var other = new BootstrapPlan(BootstrapMode.Listed, [Endpoints[0], Endpoints[1], Endpoints[3]]);
         for (var node = 0; node < 3; node++)
         {
@@ -130,7 +130,7 @@ public sealed class SuccessorVotersTests
         Assert.Equal(2_000_000 + TableState.SuccessorJump, Assert.IsType<RestoreTable>(change).Version.Number);
     }
 
-    private static AgreementPeer Voter(int node) => LonelyEngine.Here(node, store: 2) is var peer
+    private static PaxosPeer Voter(int node) => LonelyEngine.Here(node, store: 2) is var peer
         ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 9, BootstrapList = Successors.Id, BootstrapIndex = node } }
         : peer;
 

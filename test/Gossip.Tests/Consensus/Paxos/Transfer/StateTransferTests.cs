@@ -9,7 +9,7 @@ namespace Gossip.Tests.Paxos;
 public sealed class StateTransferTests
 {
     private static readonly TransferTiming Timing = new() { ChunkBytes = 1000 };
-    private static readonly NodeInstance Receiver = AgreementCluster.Life(2);
+    private static readonly NodeInstance Receiver = PaxosCluster.Life(2);
     private static readonly RegisterValue Earlier = ValueOf(1, CoordinationState.Empty, Enumerable.Range(0, 50));
     private static readonly RegisterValue Later = ValueOf(2, (CoordinationState)Earlier.State, [7]);
 
@@ -110,7 +110,7 @@ public sealed class StateTransferTests
     private static RegisterValue ValueOf(long revision, CoordinationState before, IEnumerable<int> keys) => new()
     {
         HistoryId = default,
-        Configuration = Configuration.Of(1, [new AcceptorId(AgreementCluster.Life(1).Id, Guid.NewGuid())]),
+        Configuration = Configuration.Of(1, [new AcceptorId(PaxosCluster.Life(1).Id, Guid.NewGuid())]),
         Position = new Position(revision, default),
         Sessions = Sessions.None,
         State =
@@ -118,7 +118,7 @@ public sealed class StateTransferTests
     };
 
     private static StateDownload Begin(ulong tag, Position target, params (Position, IRegisterState)[] bases) =>
-        new(AgreementCluster.Life(1).Id, tag, target, [.. bases], CoordinationState.Empty, startedAt: Instant.Zero);
+        new(PaxosCluster.Life(1).Id, tag, target, [.. bases], CoordinationState.Empty, startedAt: Instant.Zero);
 
     private static void AssertSame(RegisterValue value, StateDownload download)
     {

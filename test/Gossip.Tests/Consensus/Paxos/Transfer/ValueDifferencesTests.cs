@@ -10,11 +10,11 @@ namespace Gossip.Tests.Paxos;
 public sealed class ValueDifferencesTests
 {
     private readonly List<(Instant At, object? Message)> _sent = [];
-    private readonly AgreementEngines _cluster;
+    private readonly PaxosEngines _cluster;
 
     public ValueDifferencesTests()
     {
-        _cluster = new AgreementEngines(3) { Intercept = Record };
+        _cluster = new PaxosEngines(3) { Intercept = Record };
         for (var node = 0; node < 3; node++)
         {
             _cluster.Start(node, Listed(3), isDurable: true);
@@ -65,7 +65,7 @@ public sealed class ValueDifferencesTests
         ProposeBehindCut(seconds: 4);
 
         var toVoter = _sent.FindAll(
-            sent => sent.Message is AcceptorRequest request and (Accept or { KeepsOrder: true }) && request.To == AgreementEngines.Acceptor(1));
+            sent => sent.Message is AcceptorRequest request and (Accept or { KeepsOrder: true }) && request.To == PaxosEngines.Acceptor(1));
         Assert.Single(toVoter, static sent => sent.Message is Accept);
         Assert.Equal([0.2, 0.4, 0.8, 1.6], toVoter.Zip(toVoter.Skip(1), static (one, next) => Math.Round((next.At - one.At).TotalSeconds, 1)));
     }

@@ -10,10 +10,10 @@ public sealed class PendingTurnsTests
     private static readonly NodeId First = new(1);
     private static readonly NodeId Second = new(2);
 
-    private readonly AgreementOutbox _outbox = new();
+    private readonly PaxosOutbox _outbox = new();
     private readonly PendingTurns _turns;
 
-    public PendingTurnsTests() => _turns = new PendingTurns(AgreementCluster.Life(9), _outbox);
+    public PendingTurnsTests() => _turns = new PendingTurns(PaxosCluster.Life(9), _outbox);
 
     [Fact]
     public void Voter_that_a_request_did_not_reach_is_skipped_for_a_while()

@@ -7,7 +7,7 @@ namespace Gossip.Tests.Paxos.Turns;
 /// <summary>Turns are granted in order of arrival, and each has a time limit.</summary>
 public sealed class TurnQueueTests
 {
-    private readonly AgreementOutbox _outbox = new();
+    private readonly PaxosOutbox _outbox = new();
     private readonly TurnQueue _queue;
 
     public TurnQueueTests() => _queue = new TurnQueue(_outbox);

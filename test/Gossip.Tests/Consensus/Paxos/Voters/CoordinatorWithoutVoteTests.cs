@@ -10,7 +10,7 @@ public sealed class CoordinatorWithoutVoteTests
     [Fact]
     public void Coordinator_without_a_vote_still_replaces_lost_voters()
     {
-        var cluster = new AgreementEngines(3);
+        var cluster = new PaxosEngines(3);
         for (var node = 0; node < 5; node++)
         {
             cluster.Start(node, node < 3 ? Listed(3) : BootstrapPlan.Never);
@@ -32,7 +32,7 @@ public sealed class CoordinatorWithoutVoteTests
     [Fact]
     public void Coordinator_with_a_hanging_disk_gives_its_vote_to_another_node()
     {
-        var cluster = new AgreementEngines(4);
+        var cluster = new PaxosEngines(4);
         for (var node = 0; node < 4; node++)
         {
             cluster.Start(node, node < 3 ? Listed(3) : BootstrapPlan.Never, isDurable: true);

@@ -9,8 +9,8 @@ namespace Gossip.Tests.Paxos;
 /// <summary>Members detect a copied or restored data directory when they have seen the other copy.</summary>
 public sealed class ReplicaObserverTests
 {
-    private static readonly AcceptorId Seat = AgreementCluster.Id(1);
-    private static readonly Configuration Seats = Configuration.Of(1, [Seat, AgreementCluster.Id(2), AgreementCluster.Id(3)]);
+    private static readonly AcceptorId Seat = PaxosCluster.Id(1);
+    private static readonly Configuration Seats = Configuration.Of(1, [Seat, PaxosCluster.Id(2), PaxosCluster.Id(3)]);
 
     private readonly ReplicaObserver _watch = new();
 
@@ -53,14 +53,14 @@ public sealed class ReplicaObserverTests
         var told = _watch.Observations;
         See(boots: 5, life: 1);
         Assert.True(told == _watch.Observations);
-        _watch.Update(Peers(5, 1), Configuration.Of(2, [AgreementCluster.Id(2)]));
+        _watch.Update(Peers(5, 1), Configuration.Of(2, [PaxosCluster.Id(2)]));
         Assert.Empty(_watch.Observations);
     }
 
     [Fact]
     public void Node_stops_voting_when_a_member_saw_another_copy_of_its_store()
     {
-        var outbox = new AgreementOutbox();
+        var outbox = new PaxosOutbox();
         var engine = Engine(outbox, boots: 4);
         engine.Start(new Instant(1));
         outbox.Clear();
@@ -69,15 +69,15 @@ public sealed class ReplicaObserverTests
         engine.OnPeers(new Instant(3), [Witness(new ReplicaObservation(Seat.ReplicaId, 4, 77))]);
         Assert.True(engine.HasStorageFailed);
         Assert.False(engine.Notice.OffersVote);
-        Assert.Single(outbox.Events, happening => happening.Kind == AgreementEventKind.StoreSuperseded);
-        engine.OnRequest(new Instant(4), AgreementCluster.Life(2), new Query(Position.None, WantsDelta: false) { To = Seat });
+        Assert.Single(outbox.Events, happening => happening.Kind == PaxosEventKind.StoreSuperseded);
+        engine.OnRequest(new Instant(4), PaxosCluster.Life(2), new Query(Position.None, WantsDelta: false) { To = Seat });
         Assert.Empty(outbox.Replies);
     }
 
-    private static AgreementEngine Engine(AgreementOutbox outbox, long boots) => new(
-        new AgreementSetup
+    private static PaxosEngine Engine(PaxosOutbox outbox, long boots) => new(
+        new PaxosSetup
         {
-            Self = AgreementCluster.Life(1),
+            Self = PaxosCluster.Life(1),
             Acceptor = Seat,
             Address = NodeEndpoint.From(IPAddress.Loopback, 1),
             Cluster = "stores",
@@ -90,19 +90,19 @@ public sealed class ReplicaObserverTests
         new Acceptor(Seat),
         outbox);
 
-    private static AgreementPeer Witness(ReplicaObservation seen) => new(
-        AgreementCluster.Id(2).Node,
+    private static PaxosPeer Witness(ReplicaObservation seen) => new(
+        PaxosCluster.Id(2).Node,
         NodeEndpoint.From(IPAddress.Loopback, 2),
         PeerPresence.Present,
-        AgreementNotice.Read(new AgreementNotice { ReplicaId = Guid.AllBitsSet, ReplicaObservations = [seen] }.Encode()));
+        PaxosAnnouncement.Read(new PaxosAnnouncement { ReplicaId = Guid.AllBitsSet, ReplicaObservations = [seen] }.Encode()));
 
-    private static Dictionary<NodeId, AgreementPeer> Peers(long boots, ulong life) => new()
+    private static Dictionary<NodeId, PaxosPeer> Peers(long boots, ulong life) => new()
     {
-        [Seat.Node] = new AgreementPeer(
+        [Seat.Node] = new PaxosPeer(
             Seat.Node,
             NodeEndpoint.From(IPAddress.Loopback, 1),
             PeerPresence.Present,
-            new AgreementNotice { ReplicaId = Seat.ReplicaId, IsDurable = true, OpenCount = boots, Generation = life }),
+            new PaxosAnnouncement { ReplicaId = Seat.ReplicaId, IsDurable = true, OpenCount = boots, Generation = life }),
     };
 
     private void See(long boots, ulong life) => _watch.Update(Peers(boots, life), Seats);

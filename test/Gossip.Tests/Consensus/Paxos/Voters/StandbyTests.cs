@@ -10,7 +10,7 @@ namespace Gossip.Tests.Paxos;
 /// <summary>Two nodes: node 0 is the only voter, and node 1 never reads or writes.</summary>
 public sealed class StandbyTests
 {
-    private readonly AgreementEngines _cluster = new(2);
+    private readonly PaxosEngines _cluster = new(2);
 
     [Theory]
     [InlineData(true, true)]

@@ -11,7 +11,7 @@ public sealed class VoterFailureTests
     /// <summary>Longer than any wait for a voter.</summary>
     private const int Outage = 70;
 
-    private readonly AgreementEngines _cluster = new(5);
+    private readonly PaxosEngines _cluster = new(5);
 
     public enum Failure
     {

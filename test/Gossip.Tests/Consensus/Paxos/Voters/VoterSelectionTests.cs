@@ -64,7 +64,7 @@ public sealed class VoterSelectionTests
     {
         var list = BootstrapList.ForNodeCount(Cluster, count: 3);
         var (self, other, leaving) = (Founder(0, Expected(3)), Founder(1, Expected(3)), Founder(2, Expected(3), isDurable: false));
-        AgreementPeer[] peers = [InSlot(other, 1), InSlot(leaving, 2) with { Presence = PeerPresence.Left }];
+        PaxosPeer[] peers = [InSlot(other, 1), InSlot(leaving, 2) with { Presence = PeerPresence.Left }];
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, leaving.Acceptor]);
 
         var chosen = new VoterSelection(self)
@@ -72,11 +72,11 @@ public sealed class VoterSelectionTests
 
         Assert.Equal(self.Acceptor, Assert.Single(chosen!.Value)); // among equals, the lowest id stays
 
-        AgreementPeer InSlot(AgreementSetup setup, int slot) => new(
+        PaxosPeer InSlot(PaxosSetup setup, int slot) => new(
             setup.Self.Id,
             setup.Address,
             PeerPresence.Present,
-            new AgreementNotice
+            new PaxosAnnouncement
             {
                 ReplicaId = setup.Acceptor.ReplicaId,
                 OffersVote = true,

@@ -42,7 +42,7 @@ internal sealed class BootstrapWorld
     private const int Turns = 12;
 
     private readonly SeededRandom _random;
-    private readonly AgreementEngines _cluster;
+    private readonly PaxosEngines _cluster;
     private readonly BootstrapPlan[] _plans;
     private readonly bool[] _counts; // bootstrap nodes without data directories may all forget a table that others know, while they are cut off
     private readonly bool _isDurable;
@@ -61,7 +61,7 @@ internal sealed class BootstrapWorld
         Advice = advice ?? (FoundingAdvice)_random.Next((int)FoundingAdvice.NoOptions);
 
         // Below 1, a node has joined the others before it decides.
-        _cluster = new AgreementEngines(seed) { Hearing = Advice == FoundingAdvice.NoOptions ? Hearing : 1 };
+        _cluster = new PaxosEngines(seed) { Hearing = Advice == FoundingAdvice.NoOptions ? Hearing : 1 };
         _isDurable = Advice != FoundingAdvice.NoOptions && (Advice == FoundingAdvice.OneList || _random.Next(2) == 0);
         var founders = 2 + _random.Next(MostFounders - 1);
         _nodes = Advice == FoundingAdvice.SomeOthers || (_isDurable && Advice != FoundingAdvice.Number)

@@ -21,7 +21,7 @@ internal sealed class ScaleWorld
     private const double Patience = 10;
 
     private readonly SeededRandom _random;
-    private readonly AgreementEngines _cluster;
+    private readonly PaxosEngines _cluster;
     private readonly BootstrapPlan _plan;
     private readonly bool _isDurable;
     private readonly bool _asksFirst;
@@ -34,7 +34,7 @@ internal sealed class ScaleWorld
     private ScaleWorld(ulong seed, int nodes, bool isDurable, bool asksFirst)
     {
         _random = new SeededRandom(seed);
-        _cluster = new AgreementEngines(seed) { Hearing = 0.5 };
+        _cluster = new PaxosEngines(seed) { Hearing = 0.5 };
         (_nodes, _isDurable, _asksFirst) = (nodes, isDurable, asksFirst);
         var founders = Math.Min(nodes, 3);
         _plan = _random.Next(2) == 0 ? Listed(founders) : Expected(founders);

@@ -38,7 +38,7 @@ public sealed class ProbeBypassTests
         var (target, asked) = (context.AddAlive('b'), context.AddAlive('c'));
         (asked.Features, asked.Traits) = (NodeFeatures.All, MemberTraits.StreamOnly);
 
-        new RollCall(context, [], static _ => { }).Ask(new Probe(target), RollCallQuestions.AnyPacket);
+        new ExtendedProbe(context, [], static _ => { }).Ask(new Probe(target), ExtendedProbeQuery.AnyPacket);
         Assert.True(Assert.Single(context.Outbox.Transmits).MayBypass);
     }
 

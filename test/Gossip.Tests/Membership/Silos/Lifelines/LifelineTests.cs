@@ -25,7 +25,7 @@ public sealed class LifelineTests
     {
         Answer(0, seenPort, isWindows);
 
-        Assert.Equal(isProof, _line.OnEnded(TimeSpan.FromSeconds(at), Enum.Parse<RemoteEnding>(ending)));
+        Assert.Equal(isProof, _line.OnEnded(TimeSpan.FromSeconds(at), Enum.Parse<RemoteCloseKind>(ending)));
     }
 
     [Theory]
@@ -41,7 +41,7 @@ public sealed class LifelineTests
     }
 
     [Fact]
-    public void End_before_the_first_answer_is_no_proof() => Assert.False(_line.OnEnded(TimeSpan.Zero, RemoteEnding.Closed));
+    public void End_before_the_first_answer_is_no_proof() => Assert.False(_line.OnEnded(TimeSpan.Zero, RemoteCloseKind.Closed));
 
     [Theory]
     [InlineData("Reset")]
@@ -51,7 +51,7 @@ public sealed class LifelineTests
         Answer(0, OwnPort, isWindows: true);
         Tick(30);
 
-        Assert.False(_line.OnEnded(TimeSpan.FromSeconds(32), Enum.Parse<RemoteEnding>(ending)));
+        Assert.False(_line.OnEnded(TimeSpan.FromSeconds(32), Enum.Parse<RemoteCloseKind>(ending)));
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class LifelineTests
     public void Line_that_ends_at_once_is_replaced_after_a_pause()
     {
         Answer(0);
-        _line.OnEnded(TimeSpan.Zero, RemoteEnding.Reset);
+        _line.OnEnded(TimeSpan.Zero, RemoteCloseKind.Reset);
 
         Assert.Equal([LifelineStep.Wait, LifelineStep.Drop], [Tick(4), Tick(5)]);
     }

@@ -175,7 +175,7 @@ public sealed class BroadcastWindowTests
         _window.Keep(Origin, sequence, new byte[size], new Instant(at), isLarge: false, new Instant(now));
     }
 
-    private KeptBroadcast? Find(ulong sequence) => Find(Origin, sequence);
+    private RetainedBroadcast? Find(ulong sequence) => Find(Origin, sequence);
 
-    private KeptBroadcast? Find(NodeInstance origin, ulong sequence) => _window.TryFind(origin, out var found) ? found.Find(sequence) : null;
+    private RetainedBroadcast? Find(NodeInstance origin, ulong sequence) => _window.TryFind(origin, out var found) ? found.Find(sequence) : null;
 }

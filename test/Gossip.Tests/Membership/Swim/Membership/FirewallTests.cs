@@ -118,7 +118,7 @@ public sealed class FirewallTests
         a.Advance(Timing.RefusalTimeout);
 
         Assert.Equal(MemberState.Suspect, a.Member('b').State);
-        Assert.False(SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time));
+        Assert.False(LivenessEvidence.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time));
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class FirewallTests
         Assert.False(HasSignAfter(0));
 
         bool HasSignAfter(int probes) =>
-            SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time + (Timing.ProbeInterval * probes));
+            LivenessEvidence.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, a.Now.Time + (Timing.ProbeInterval * probes));
     }
 
     [Theory]
@@ -152,10 +152,10 @@ public sealed class FirewallTests
         Refuse(a, 'b');
         a.Advance(Timing.RefusalTimeout);
         a.Hear('c', TestNodes.Says('b', MemberState.Dead));
-        a.Member('b').Signs = new SignsOfLife(answeredAt is { } ticks ? new Instant(ticks) : null, diedConnected);
+        a.Member('b').Signs = new LivenessEvidence(answeredAt is { } ticks ? new Instant(ticks) : null, diedConnected);
 
         Assert.Equal(MemberState.Dead, a.Member('b').State);
-        Assert.Equal(expected, SignsOfLife.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, Instant.Zero + (Timing.ProbeInterval * 100)));
+        Assert.Equal(expected, LivenessEvidence.Exist(Timing, a.Engine.Table, a.Member('b'), isConnected: false, Instant.Zero + (Timing.ProbeInterval * 100)));
     }
 
     [Fact]
@@ -198,7 +198,7 @@ public sealed class FirewallTests
     {
         var a = Start(2);
         a.Hear('c', TestNodes.Says('b', MemberState.Dead));
-        a.Member('b').Signs = new SignsOfLife(null, DiedConnected: true);
+        a.Member('b').Signs = new LivenessEvidence(null, DiedConnected: true);
         RefuseRunningProbe(a, 'b');
         Assert.Equal(MemberVerdict.Silent, VerdictOfB(a));
 

@@ -82,7 +82,7 @@ public sealed class IdentityClaimTests
         var holder = Open();
         holder.OnSeedsTried(Quiet with { IsAccepted = true, HasMembers = true });
         var newcomer = new IdentityClaim();
-        newcomer.Open(new ClaimGrounds(isCopy ? ReplicaId : OtherReplicaId, Rank: 0), random: 0);
+        newcomer.Open(new ClaimEvidence(isCopy ? ReplicaId : OtherReplicaId, Rank: 0), random: 0);
 
         var answer = holder.AnswerTo(newcomer.Statement.ReplicaId, isLeaving);
         newcomer.OnDuplicate(new DuplicateNode(TestNodes.Endpoint('a'), answer.ReplicaId, answer.Precedence));
@@ -98,9 +98,9 @@ public sealed class IdentityClaimTests
     public void Openings_of_one_store_decide_after_the_rank_and_before_chance(byte rank, ulong openings, bool isCopy, bool wins)
     {
         var unlucky = new IdentityClaim();
-        unlucky.Open(new ClaimGrounds(ReplicaId, rank) { Openings = openings }, random: 0);
+        unlucky.Open(new ClaimEvidence(ReplicaId, rank) { Openings = openings }, random: 0);
         var lucky = new IdentityClaim();
-        lucky.Open(new ClaimGrounds(isCopy ? ReplicaId : OtherReplicaId, Rank: 1) { Openings = 4 }, ulong.MaxValue);
+        lucky.Open(new ClaimEvidence(isCopy ? ReplicaId : OtherReplicaId, Rank: 1) { Openings = 4 }, ulong.MaxValue);
 
         unlucky.OnDuplicate(Describe(lucky.Statement));
         lucky.OnDuplicate(Describe(unlucky.Statement));
@@ -116,10 +116,10 @@ public sealed class IdentityClaimTests
     public void Openings_of_an_empty_copy_count_only_against_another_empty_copy(ulong openings, bool isOtherEmpty, bool wins)
     {
         var empty = new IdentityClaim();
-        empty.Open(new ClaimGrounds(ReplicaId, Rank: 2) { Openings = 1, EmptyOpenings = openings }, random: wins ? 0 : ulong.MaxValue);
+        empty.Open(new ClaimEvidence(ReplicaId, Rank: 2) { Openings = 1, EmptyOpenings = openings }, random: wins ? 0 : ulong.MaxValue);
         var other = new IdentityClaim();
         other.Open(
-            new ClaimGrounds(ReplicaId, Rank: 2) { Openings = isOtherEmpty ? 1UL : 4, EmptyOpenings = isOtherEmpty ? 4UL : 0 },
+            new ClaimEvidence(ReplicaId, Rank: 2) { Openings = isOtherEmpty ? 1UL : 4, EmptyOpenings = isOtherEmpty ? 4UL : 0 },
             random: wins ? ulong.MaxValue : 0);
 
         empty.OnDuplicate(Describe(other.Statement));
@@ -132,7 +132,7 @@ public sealed class IdentityClaimTests
     public void Copy_that_sends_no_openings_is_judged_by_its_precedence()
     {
         var claim = new IdentityClaim();
-        claim.Open(new ClaimGrounds(ReplicaId, Rank: 1) { Openings = 5 }, random: 0);
+        claim.Open(new ClaimEvidence(ReplicaId, Rank: 1) { Openings = 5 }, random: 0);
 
         claim.OnDuplicate(RunningCopy with { Precedence = claim.Statement.Precedence + 1 });
 
@@ -144,7 +144,7 @@ public sealed class IdentityClaimTests
     private static IdentityClaim Open(bool mayBeCopy = false, bool isNew = false)
     {
         var claim = new IdentityClaim();
-        claim.Open(new ClaimGrounds(ReplicaId, Rank: 2, mayBeCopy, isNew), random: 7);
+        claim.Open(new ClaimEvidence(ReplicaId, Rank: 2, mayBeCopy, isNew), random: 7);
         return claim;
     }
 }

@@ -278,9 +278,9 @@ public class JoinResponderTests
     {
         var (laterToken, earlierToken) = (Guid.NewGuid(), Guid.NewGuid());
         var (later, earlier) = (new IdentityClaim(), new IdentityClaim());
-        later.Open(new ClaimGrounds(Guid.AllBitsSet, Rank: 0) { Token = laterToken, ReadToken = () => laterToken }, random: 0);
+        later.Open(new ClaimEvidence(Guid.AllBitsSet, Rank: 0) { Token = laterToken, ReadToken = () => laterToken }, random: 0);
         earlier.Open(
-            new ClaimGrounds(Guid.AllBitsSet, Rank: 2) { Token = earlierToken, ReadToken = () => isSameDirectory ? laterToken : earlierToken },
+            new ClaimEvidence(Guid.AllBitsSet, Rank: 2) { Token = earlierToken, ReadToken = () => isSameDirectory ? laterToken : earlierToken },
             random: 0);
         return (
             Joining(TestNodes.Options('a') with { Claim = later }),
@@ -292,7 +292,7 @@ public class JoinResponderTests
         var claim = new IdentityClaim();
         if (rank is { } open)
         {
-            claim.Open(new ClaimGrounds(Guid.AllBitsSet, (byte)open), random: ulong.MaxValue / (ulong)open);
+            claim.Open(new ClaimEvidence(Guid.AllBitsSet, (byte)open), random: ulong.MaxValue / (ulong)open);
         }
 
         return claim;

@@ -11,12 +11,12 @@ public sealed class TableAnnouncerTests
     internal const string GoldenBody = "92011b" + "0a17" + "0a06c00002012cf7" + "1001" + "1803" + "2004" + "290500000000000000" + "1001"
         + "8a010f" + "090500000000000000" + "1006" + "1807" + "2001";
 
-    internal static TableSide Side { get; } = new(NodeEndpoint.FromIpv4(0xC000_0201, 11511), HasMajority: true, Members: 3, FirstGeneration: 4, Table: 5);
+    internal static TableMembers Side { get; } = new(NodeEndpoint.FromIpv4(0xC000_0201, 11511), HasMajority: true, Members: 3, FirstGeneration: 4, Table: 5);
 
     [Fact]
     public void Recorded_call_is_read() => Assert.Equal(
-        new OutsidePacket(new TableMark(5, 6, 7, IsBorrowed: true), new TableCall(Side, IsAnswer: true), IsJoin: false),
-        OutsidePacket.Read(Convert.FromHexString(GoldenBody)));
+        new NonMemberPacket(new TableIdTag(5, 6, 7, IsBorrowed: true), new TableAnnouncement(Side, IsAnswer: true), IsJoin: false),
+        NonMemberPacket.Read(Convert.FromHexString(GoldenBody)));
 
     [Theory]
     [InlineData(2, 1, 1, false)] // the same table
@@ -29,7 +29,7 @@ public sealed class TableAnnouncerTests
     [InlineData(7, 8, 2, true)]
     public void Tables_are_foreign_only_if_their_histories_provably_differ(ulong table, ulong parent, int ordinal, bool isForeign)
     {
-        var (own, other) = (new TableMark(2, Parent: 1, Ordinal: 1), new TableMark(table, parent, ordinal));
+        var (own, other) = (new TableIdTag(2, Parent: 1, Ordinal: 1), new TableIdTag(table, parent, ordinal));
 
         Assert.Equal((isForeign, isForeign), (own.IsForeignTo(other), other.IsForeignTo(own)));
     }
@@ -41,9 +41,10 @@ public sealed class TableAnnouncerTests
     public void Table_is_new_only_if_no_member_uses_it_without_telling_an_age(int age, bool isBorrowed, bool isNew)
     {
         var node = EngineHarness.Started('a', 'b');
-        var mark = new TableMark(1);
+        var mark = new TableIdTag(1);
 
-        node.Receive('b', (ref WireWriter writer) => TableMark.Write(ref writer, (int)MessageKind.TableMark, mark with { Age = age, IsBorrowed = isBorrowed }));
+        node.Receive(
+            'b', (ref WireWriter writer) => TableIdTag.Write(ref writer, (int)MessageKind.TableIdTag, mark with { Age = age, IsBorrowed = isBorrowed }));
         node.Do((engine, now) => engine.SetTable(now, new OwnTable(mark, HasMajority: true, [], IsInMemory: true)));
 
         Assert.Equal(isNew, node.Options.TableAges.GetLowestAge(node.Now.Time) < TimeSpan.FromSeconds(1));
@@ -91,5 +92,5 @@ public sealed class TableAnnouncerTests
     }
 
     private static void SetTable(EngineHarness node, params NodeEndpoint[] founders) =>
-        node.Do((engine, now) => engine.SetTable(now, new OwnTable(new TableMark(1, Parent: 2, Ordinal: 7), HasMajority: true, founders)));
+        node.Do((engine, now) => engine.SetTable(now, new OwnTable(new TableIdTag(1, Parent: 2, Ordinal: 7), HasMajority: true, founders)));
 }

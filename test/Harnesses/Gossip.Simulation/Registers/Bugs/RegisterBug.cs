@@ -43,7 +43,7 @@ internal class RegisterBug
     public virtual RegisterSetup Draw(ulong seed) => RegisterRun.DrawPlain(seed);
 
     /// <summary>Replaces what gossip reports about a member.</summary>
-    public virtual AgreementPeer See(AgreementPeer peer) => peer;
+    public virtual PaxosPeer See(PaxosPeer peer) => peer;
 
     public virtual AcceptorPort Port(RegisterNode node, AcceptorId self) => new(self);
 

@@ -7,7 +7,7 @@ internal sealed class FailureAsDeparture : RegisterBug
 {
     public override RegisterSetup Draw(ulong seed) => RegisterRun.DrawPassingFaults(seed);
 
-    public override AgreementPeer See(AgreementPeer peer) => peer with
+    public override PaxosPeer See(PaxosPeer peer) => peer with
     {
         Presence = peer.IsPresent ? PeerPresence.Present : PeerPresence.Left,
         Notice = peer.Notice is { HasFailed: true } notice ? notice with { HasFailed = false } : peer.Notice,

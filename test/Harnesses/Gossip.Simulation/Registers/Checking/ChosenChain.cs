@@ -104,7 +104,7 @@ internal sealed class ChosenChain
     }
 
     /// <summary>Checks what a node's proposer and reader take for decided.</summary>
-    public void CheckLearned(AgreementEngine engine)
+    public void CheckLearned(PaxosEngine engine)
     {
         if (_late.Count > 0 && ((engine.Proposer.Chosen is { } chosen && _late.Contains((engine.Proposer.ChosenBallot, chosen.Position)))
             || (engine.Known is { } known && _onlyLate.Contains(known.Position))))

@@ -29,7 +29,7 @@ internal static class BootstrapSetup
 
     public static BootstrapPlan Plan(BootstrapMode way) => new(way, []);
 
-    public static AgreementSetup Founder(
+    public static PaxosSetup Founder(
         int node, BootstrapPlan plan, bool isDurable = true, bool offersSeat = true, NodeEndpoint? at = null, int replica = 1) => new()
         {
             Self = new NodeInstance(Acceptor(node).Node, (ulong)replica),
@@ -44,10 +44,10 @@ internal static class BootstrapSetup
         };
 
     /// <summary>The notice of such a node before it knows a cluster.</summary>
-    public static AgreementPeer Peer(AgreementSetup setup, PeerPresence presence = PeerPresence.Present)
+    public static PaxosPeer Peer(PaxosSetup setup, PeerPresence presence = PeerPresence.Present)
     {
         var foundation = new BootstrapVote(setup);
-        return new AgreementPeer(setup.Self.Id, setup.Address, presence, new AgreementNotice
+        return new PaxosPeer(setup.Self.Id, setup.Address, presence, new PaxosAnnouncement
         {
             ReplicaId = setup.Acceptor.ReplicaId,
             IsDurable = setup.IsDurable,
@@ -60,9 +60,9 @@ internal static class BootstrapSetup
         });
     }
 
-    public static AgreementPeer Peer(int node, BootstrapPlan plan) => Peer(Founder(node, plan));
+    public static PaxosPeer Peer(int node, BootstrapPlan plan) => Peer(Founder(node, plan));
 
-    public static AgreementPeer Knows(this AgreementPeer peer, HistoryId historyId) => peer with { Notice = peer.Notice! with { HistoryId = historyId } };
+    public static PaxosPeer Knows(this PaxosPeer peer, HistoryId historyId) => peer with { Notice = peer.Notice! with { HistoryId = historyId } };
 
-    public static AgreementPeer Silent(int node) => new(Acceptor(node).Node, Endpoint(node), PeerPresence.Present, null);
+    public static PaxosPeer Silent(int node) => new(Acceptor(node).Node, Endpoint(node), PeerPresence.Present, null);
 }

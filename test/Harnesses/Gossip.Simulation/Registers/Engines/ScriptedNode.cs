@@ -4,12 +4,12 @@ using Gossip.Wire;
 
 namespace Gossip.Simulation.Registers;
 
-/// <summary>One process start of a node of <see cref="AgreementEngines"/>.</summary>
+/// <summary>One process start of a node of <see cref="PaxosEngines"/>.</summary>
 internal sealed class ScriptedNode : EngineHost
 {
-    private readonly AgreementEngines _cluster;
+    private readonly PaxosEngines _cluster;
 
-    public ScriptedNode(AgreementEngines cluster, int node, int life, AgreementSetup setup, SimDisk disk)
+    public ScriptedNode(PaxosEngines cluster, int node, int life, PaxosSetup setup, SimDisk disk)
         : base(cluster.Codec)
     {
         _cluster = cluster;
@@ -23,9 +23,9 @@ internal sealed class ScriptedNode : EngineHost
 
     public override SimDisk Disk { get; }
 
-    public List<AgreementEvent> Events { get; } = [];
+    public List<PaxosEvent> Events { get; } = [];
 
-    public Dictionary<int, AgreementPeer> Heard { get; } = [];
+    public Dictionary<int, PaxosPeer> Heard { get; } = [];
 
     public PeerPresence Presence { get; set; } = PeerPresence.Dead;
 
@@ -54,7 +54,7 @@ internal sealed class ScriptedNode : EngineHost
     {
         _cluster.Intercept?.Invoke(this);
         _cluster.Surveys.AddRange(Outbox.Surveys);
-        _cluster.FailedChanges += Outbox.Events.Count(happened => happened.Kind == AgreementEventKind.ReconfigurationFailed);
+        _cluster.FailedChanges += Outbox.Events.Count(happened => happened.Kind == PaxosEventKind.ReconfigurationFailed);
         Events.AddRange(Outbox.Events);
         _cluster.Results.AddRange(EmptyOutbox());
     }

@@ -9,7 +9,7 @@ internal sealed class ExploredMessage
     {
         // As after a journey over the network, the acceptor must apply the batches itself.
         (Proposer, Acceptor, Request) = (proposer, acceptor, request is Accept accept ? accept with { Delta = accept.Delta with { Result = null } } : request);
-        Hash = HashOf(AgreementFormat.Encode(request));
+        Hash = HashOf(PaxosFormat.Encode(request));
     }
 
     public int Proposer { get; }

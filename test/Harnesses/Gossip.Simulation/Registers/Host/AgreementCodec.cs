@@ -7,13 +7,13 @@ internal sealed class AgreementCodec
 {
     public const string Rule = "codec";
 
-    private readonly AgreementFormat _messages;
+    private readonly PaxosFormat _messages;
     private readonly ProposalFormat _proposals;
 
     public AgreementCodec(IRegisterFormat states)
     {
         var values = new ValueFormat(states);
-        _messages = new AgreementFormat(values);
+        _messages = new PaxosFormat(values);
         _proposals = new ProposalFormat(values);
         Records = new RecordFormat(values);
     }

@@ -5,7 +5,7 @@ using Gossip.Wire;
 namespace Gossip.Simulation.Registers;
 
 /// <summary>
-/// A simulated machine that runs an <see cref="AgreementEngine"/>, and does the work of the engine's owner. Its process starts from the disk, exchanges
+/// A simulated machine that runs an <see cref="PaxosEngine"/>, and does the work of the engine's owner. Its process starts from the disk, exchanges
 /// encoded messages, pauses and crashes. A derived class adds the network, the clock and the users of its world, and overrides the steps that it checks, or
 /// in which it injects bugs.
 /// </summary>
@@ -24,18 +24,18 @@ internal abstract class EngineHost(AgreementCodec codec)
 
     public abstract SimDisk Disk { get; }
 
-    public AgreementSetup Setup { get; private set; } = null!;
+    public PaxosSetup Setup { get; private set; } = null!;
 
     public NodeInstance Self => Setup.Self;
 
-    public AgreementEngine Engine { get; private set; } = null!;
+    public PaxosEngine Engine { get; private set; } = null!;
 
-    public AgreementOutbox Outbox { get; private set; } = new();
+    public PaxosOutbox Outbox { get; private set; } = new();
 
     public Acceptor Acceptor => _port.Acceptor;
 
     /// <summary>The engine's notice, as other nodes read it.</summary>
-    public AgreementNotice? Notice => _notice.Of(Engine.Notice);
+    public PaxosAnnouncement? Notice => _notice.Of(Engine.Notice);
 
     /// <summary>The time that the engine is told.</summary>
     protected abstract Instant Now { get; }
@@ -83,7 +83,7 @@ internal abstract class EngineHost(AgreementCodec codec)
     }
 
     /// <summary>Calls the engine, and processes its outbox.</summary>
-    public virtual void Call(Action<AgreementEngine, Instant> call)
+    public virtual void Call(Action<PaxosEngine, Instant> call)
     {
         call(Engine, Now);
         Drain();
@@ -126,7 +126,7 @@ internal abstract class EngineHost(AgreementCodec codec)
     protected virtual void OnAnswer(NodeId from, ProposalAnswer answer) => Call((engine, now) => engine.OnAnswer(now, from, answer));
 
     /// <summary>Starts a process: restores the acceptor from the disk, and creates an engine, which the caller starts.</summary>
-    protected void Boot(AgreementSetup setup, AcceptorPort? port = null)
+    protected void Boot(PaxosSetup setup, AcceptorPort? port = null)
     {
         _port = port ?? new AcceptorPort(setup.Acceptor);
         foreach (var record in Disk.Records)
@@ -136,8 +136,8 @@ internal abstract class EngineHost(AgreementCodec codec)
 
         IsUp = true;
         Setup = setup;
-        Outbox = new AgreementOutbox();
-        Engine = new AgreementEngine(setup, _port.Acceptor, Outbox, _port.Handle);
+        Outbox = new PaxosOutbox();
+        Engine = new PaxosEngine(setup, _port.Acceptor, Outbox, _port.Handle);
     }
 
     /// <summary>Sends the messages of the outbox, writes its records, and clears it.</summary>
@@ -173,13 +173,13 @@ internal abstract class EngineHost(AgreementCodec codec)
     protected virtual void Store(GatedReply gated) => Disk.Append(gated.Record, () => SendReply(gated));
 
     protected virtual void SendRequest(NodeId to, AcceptorRequest request) =>
-        Send(new EnginePacket(MessageKind.AcceptorRequest, Self, to, AgreementFormat.Encode(request)));
+        Send(new EnginePacket(MessageKind.AcceptorRequest, Self, to, PaxosFormat.Encode(request)));
 
     protected void SendReply(GatedReply gated)
     {
         if (gated.Reply is { } reply)
         {
-            Send(new EnginePacket(MessageKind.AcceptorReply, Self, gated.To.Id, AgreementFormat.Encode(reply), gated.To.Generation));
+            Send(new EnginePacket(MessageKind.AcceptorReply, Self, gated.To.Id, PaxosFormat.Encode(reply), gated.To.Generation));
         }
     }
 

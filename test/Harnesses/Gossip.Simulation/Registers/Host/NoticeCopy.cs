@@ -5,14 +5,14 @@ namespace Gossip.Simulation.Registers;
 /// <summary>The notices of a node as other nodes read them. Each one is encoded and read once, not in every round of gossip.</summary>
 internal sealed class NoticeCopy
 {
-    private AgreementNotice? _announced;
-    private AgreementNotice? _read;
+    private PaxosAnnouncement? _announced;
+    private PaxosAnnouncement? _read;
 
-    public AgreementNotice? Of(AgreementNotice notice)
+    public PaxosAnnouncement? Of(PaxosAnnouncement notice)
     {
         if (!ReferenceEquals(_announced, notice))
         {
-            (_announced, _read) = (notice, AgreementNotice.Read(notice.Encode()));
+            (_announced, _read) = (notice, PaxosAnnouncement.Read(notice.Encode()));
         }
 
         return _read;

@@ -30,14 +30,14 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
     }
 
     /// <summary>The other members in the view of this node.</summary>
-    public IEnumerable<AgreementPeer> Peers()
+    public IEnumerable<PaxosPeer> Peers()
     {
         foreach (var (index, heard) in _heard)
         {
             if (index != node.Index)
             {
                 var presence = world.Now - heard.At < Patience.Ticks ? PeerPresence.Present : PeerPresence.Dead;
-                var peer = new AgreementPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice);
+                var peer = new PaxosPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice);
                 yield return world.Bug.See(peer with { IsRefusing = !peer.IsPresent && _refusing.Contains(index) });
             }
         }
@@ -57,5 +57,5 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
         }
     }
 
-    private sealed record Heard(int Life, long Beat, AgreementNotice? Notice, long At);
+    private sealed record Heard(int Life, long Beat, PaxosAnnouncement? Notice, long At);
 }

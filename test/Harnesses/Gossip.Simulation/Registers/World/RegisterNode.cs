@@ -115,7 +115,7 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
         _hasStorage = false;
     }
 
-    public override void Call(Action<AgreementEngine, Instant> call)
+    public override void Call(Action<PaxosEngine, Instant> call)
     {
         var (wasLeading, epoch, wasFounding) = (Proposer.IsLeading, Proposer.Register.Epoch, _isFounding);
         call(Engine, Now);
@@ -144,9 +144,9 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
         world.Chosen.CheckLearned(Engine);
         foreach (var happening in Outbox.Events)
         {
-            world.Count(happening.Kind == AgreementEventKind.Transferred, Happening.WholeTransfer);
-            world.Count(happening.Kind == AgreementEventKind.Reconfigured, Happening.Replacement);
-            world.Count(happening.Kind == AgreementEventKind.ReconfigurationFailed, Happening.StageFailure);
+            world.Count(happening.Kind == PaxosEventKind.Transferred, Happening.WholeTransfer);
+            world.Count(happening.Kind == PaxosEventKind.Reconfigured, Happening.Replacement);
+            world.Count(happening.Kind == PaxosEventKind.ReconfigurationFailed, Happening.StageFailure);
         }
 
         Survey = Outbox.Surveys.LastOrDefault() ?? Survey;
@@ -254,11 +254,11 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
         }
     }
 
-    private AgreementSetup CreateSetup(AcceptorId acceptor, bool isFirst)
+    private PaxosSetup CreateSetup(AcceptorId acceptor, bool isFirst)
     {
         // A bootstrap node without its earlier storage may have voted. It does not vote again.
         var mayFound = Founders.Contains(Address) && (isFirst || IsDurable || !_hasVoted || world.Bug.RebindsFounders);
-        return new AgreementSetup
+        return new PaxosSetup
         {
             Self = new NodeInstance(Id, Generation()),
             Acceptor = acceptor,

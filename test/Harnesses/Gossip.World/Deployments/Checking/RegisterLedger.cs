@@ -262,7 +262,7 @@ internal sealed class RegisterLedger
         /// <summary>What keeps the copies: the disk, or else the process.</summary>
         public object Medium => (object?)process.Disk ?? process;
 
-        public AgreementEngine? Engine => Host?.Engine;
+        public PaxosEngine? Engine => Host?.Engine;
 
         public Configuration? Voters { get; set; }
 
@@ -270,6 +270,6 @@ internal sealed class RegisterLedger
 
         public TimeSpan? KnownSince { get; set; }
 
-        private AgreementHost? Host => isTable ? process.Node.TableOrNull?.Agreement : process.Node.CoordinationOrNull?.Host?.Agreement;
+        private RegisterHost? Host => isTable ? process.Node.TableOrNull?.Agreement : process.Node.CoordinationOrNull?.Host?.Agreement;
     }
 }

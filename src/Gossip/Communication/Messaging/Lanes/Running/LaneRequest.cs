@@ -12,8 +12,8 @@ internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource
 
     public override MessageMode Mode => MessageMode.Request;
 
-    /// <inheritdoc cref="ScheduledCallers.OfCaller"/>
-    public ScheduledCallers? Scheduled { get; init; }
+    /// <inheritdoc cref="WriteCoalescer.OfCaller"/>
+    public WriteCoalescer? Scheduled { get; init; }
 
     /// <summary>Creates the task that the caller awaits. Call it once, after the request was sent.</summary>
     public ValueTask<(NodeInstance Target, Answer Answer)> WaitAsync(CancellationToken cancellationToken)

@@ -11,7 +11,7 @@ namespace Gossip.Messaging;
 /// Keeps a <see cref="LanePeer"/> for each node with which this node exchanges messages, and shares the slots for calls among them. Thread-safe.
 /// </summary>
 internal sealed class LaneTable(
-    INodeContext host, SiloRoster silos, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, FlowLimits limits)
+    INodeContext host, SiloDirectory silos, Relay relay, MessagingCounters counters, BackgroundWorkTracker backgroundWork, FlowLimits limits)
 {
     /// <summary>
     /// The largest number of peers that are kept for nodes outside the cluster view: clients, former members, and members not yet seen. At
@@ -48,7 +48,7 @@ internal sealed class LaneTable(
     /// <summary>Resumes the callers whose calls have ended.</summary>
     public WorkChain Callers { get; } = new(host.ThreadTime) { WatchdogDelay = BlockingCheck.DelayAt };
 
-    public ScheduledCallers Scheduled { get; } =
+    public WriteCoalescer Scheduled { get; } =
         new(host.ThreadTime, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true), host.Defer);
 
     public Instant Now => host.TimeProvider.GetInstant();

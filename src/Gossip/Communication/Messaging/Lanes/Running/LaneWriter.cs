@@ -22,7 +22,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
     private Instant _deferredAt;
 
     /// <summary>
-    /// Whether a write may wait for a burst of <see cref="ScheduledCallers"/>. Only pool threads defer it, because the library's own threads must work while
+    /// Whether a write may wait for a burst of <see cref="WriteCoalescer"/>. Only pool threads defer it, because the library's own threads must work while
     /// the pool is starved.
     /// </summary>
     private bool FollowsScheduledCallers => table.Scheduled.AreBusy && Thread.CurrentThread.IsThreadPoolThread;

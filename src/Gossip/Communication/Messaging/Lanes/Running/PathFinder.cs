@@ -14,7 +14,7 @@ internal sealed class PathFinder(LaneTable table, NodeInstance target, LaneDrive
 
     private Instant _directProbeAt = Instant.LongAgo;
 
-    public DeliveryAlarm Alarm { get; } = new(table, target, lane.Engine);
+    public DeliveryStallReporter Alarm { get; } = new(table, target, lane.Engine);
 
     /// <summary>Whether a frame holds up the direct connection. That link is slow and not cut, and a relay would only add copies to its load.</summary>
     private bool IsDirectPathBusy => table.Routing.View.Find(target.Id) is { } member && table.Host.Transport.IsReceivingFrom(member.Endpoint);

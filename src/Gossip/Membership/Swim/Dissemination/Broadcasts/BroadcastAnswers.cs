@@ -57,7 +57,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
     }
 
     /// <summary>Adds a broadcast to the answer. Returns false when the answer is at its limit.</summary>
-    private bool TryAnswer(ref WireWriter writer, KeptBroadcast kept, in PacketSource source, Member sender)
+    private bool TryAnswer(ref WireWriter writer, RetainedBroadcast kept, in PacketSource source, Member sender)
     {
         var size = kept.Body.Length;
         if ((_bytes > 0 && _bytes + size > BroadcastLimits.MaxAnswerBytes) || !TryConsumeBudget(size))
@@ -109,7 +109,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         }
     }
 
-    private void SendInOwnFrame(KeptBroadcast kept, in PacketSource source, Member sender)
+    private void SendInOwnFrame(RetainedBroadcast kept, in PacketSource source, Member sender)
     {
         var writer = context.Packets.BeginFrame(PacketHeader.Size + FramingOverhead + kept.Body.Length);
         Write(ref writer, kept);
@@ -123,7 +123,7 @@ internal sealed class BroadcastAnswers(EngineContext context, BroadcastWindow wi
         }
     }
 
-    private void Write(ref WireWriter writer, KeptBroadcast kept)
+    private void Write(ref WireWriter writer, RetainedBroadcast kept)
     {
         // Compute the length up front. Filling it in afterwards would mean shifting a large body to make room for the length prefix.
         Span<byte> prefixBuffer = stackalloc byte[FramingOverhead];

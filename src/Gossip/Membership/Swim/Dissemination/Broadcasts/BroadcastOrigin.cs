@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Swim;
 
 /// <summary>One broadcast that is kept for members that missed it.</summary>
-internal sealed class KeptBroadcast(BroadcastOrigin origin, ulong sequence, byte[] body, Instant sentAt, bool isLarge)
+internal sealed class RetainedBroadcast(BroadcastOrigin origin, ulong sequence, byte[] body, Instant sentAt, bool isLarge)
 {
     public BroadcastOrigin Origin { get; } = origin;
 
@@ -27,7 +27,7 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
 {
     private const int Size = BroadcastLimits.PerOrigin;
 
-    private KeptBroadcast?[] _kept = [];
+    private RetainedBroadcast?[] _kept = [];
     private ulong _first; // the lowest kept sequence number; valid only while Count > 0
     private ulong _highest;
 
@@ -47,7 +47,7 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
     /// </summary>
     public (long Number, bool Lacks) LastComparison { get; set; }
 
-    public KeptBroadcast? Find(ulong sequence) =>
+    public RetainedBroadcast? Find(ulong sequence) =>
         Count > 0 && _kept[sequence % Size] is { } kept && kept.Sequence == sequence ? kept : null;
 
     /// <summary>Whether a sequence number is recent enough for its broadcast to be kept.</summary>
@@ -56,7 +56,7 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
     /// <summary>
     /// Advances the highest sequence number to <paramref name="sequence"/>. Adds the kept broadcasts that are then too old to <paramref name="outdated"/>.
     /// </summary>
-    public void AdvanceTo(ulong sequence, List<KeptBroadcast> outdated)
+    public void AdvanceTo(ulong sequence, List<RetainedBroadcast> outdated)
     {
         if (sequence <= _highest)
         {
@@ -77,11 +77,11 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
         _highest = sequence;
     }
 
-    public void Add(KeptBroadcast kept)
+    public void Add(RetainedBroadcast kept)
     {
         if (_kept.Length == 0)
         {
-            _kept = new KeptBroadcast?[Size];
+            _kept = new RetainedBroadcast?[Size];
             _first = kept.Sequence;
         }
 
@@ -90,7 +90,7 @@ internal sealed class BroadcastOrigin(NodeInstance instance)
         Count++;
     }
 
-    public void Remove(KeptBroadcast kept)
+    public void Remove(RetainedBroadcast kept)
     {
         _kept[kept.Sequence % Size] = null;
         Count--;

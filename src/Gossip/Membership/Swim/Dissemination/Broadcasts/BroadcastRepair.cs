@@ -28,7 +28,7 @@ internal sealed class BroadcastRepair : IEnginePart
     private readonly EngineContext _context;
     private readonly BroadcastWindow _window;
     private readonly BroadcastTiming _timing;
-    private readonly WantedBroadcasts _wanted = new();
+    private readonly MissingBroadcasts _wanted = new();
     private readonly BroadcastAnswers _answers;
     private readonly BroadcastRequests _requests;
     private readonly Func<Member, bool> _isPeer = member => member.Slot != MemberTable.LocalSlot;
@@ -85,7 +85,7 @@ internal sealed class BroadcastRepair : IEnginePart
     public void OnConnectionLost(in NodeEndpoint endpoint) => _wanted.OnConnectionLost(endpoint, _context.Now.Time);
 
     /// <summary>Handles the arrival of a broadcast. Returns its entry in the list of missing broadcasts, or null if it was not listed.</summary>
-    public WantedBroadcast? OnArrived(NodeInstance origin, ulong sequence) => _wanted.Remove(origin, sequence, _context.Now.Time);
+    public MissingBroadcast? OnArrived(NodeInstance origin, ulong sequence) => _wanted.Remove(origin, sequence, _context.Now.Time);
 
     public void Stop()
     {

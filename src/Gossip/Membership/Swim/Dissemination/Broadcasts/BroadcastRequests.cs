@@ -4,13 +4,13 @@ using Gossip.Wire;
 namespace Gossip.Swim;
 
 /// <summary>Requests each missing broadcast from a member that announced it. If no answer arrives, asks another member.</summary>
-internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts wanted, BroadcastTiming timing)
+internal sealed class BroadcastRequests(EngineContext context, MissingBroadcasts wanted, BroadcastTiming timing)
 {
     /// <summary>The repeated field of a request that holds a <see cref="BroadcastRange"/>: the wanted broadcasts from one sending node.</summary>
     public const int RangeField = 1;
 
-    private readonly List<(Member Holder, WantedBroadcast Wanted)> _assignments = [];
-    private readonly List<WantedBroadcast> _dueBroadcasts = [];
+    private readonly List<(Member Holder, MissingBroadcast Wanted)> _assignments = [];
+    private readonly List<MissingBroadcast> _dueBroadcasts = [];
 
     public void SendDueRequests()
     {
@@ -46,17 +46,17 @@ internal sealed class BroadcastRequests(EngineContext context, WantedBroadcasts 
         _assignments.Clear();
     }
 
-    private static bool CanShareRequest((Member Holder, WantedBroadcast Wanted) one, (Member Holder, WantedBroadcast Wanted) other) =>
+    private static bool CanShareRequest((Member Holder, MissingBroadcast Wanted) one, (Member Holder, MissingBroadcast Wanted) other) =>
         one.Holder == other.Holder && !one.Wanted.IsLarge && !other.Wanted.IsLarge;
 
-    private static (int, bool, NodeId, ulong, ulong) OrderOf(Member holder, WantedBroadcast broadcast) =>
+    private static (int, bool, NodeId, ulong, ulong) OrderOf(Member holder, MissingBroadcast broadcast) =>
         (holder.Slot, broadcast.IsLarge, broadcast.Origin.Id, broadcast.Origin.Generation, broadcast.Sequence);
 
     /// <summary>
     /// Chooses the member to ask: one that announced the broadcast, or else a random member. A random member is worth asking, because most members usually
     /// have the broadcast.
     /// </summary>
-    private Member? ChooseHolder(WantedBroadcast broadcast) =>
+    private Member? ChooseHolder(MissingBroadcast broadcast) =>
         context.Table.TryFind(broadcast.Holder, out var holder) && holder.IsPresent
             ? holder
             : context.PickPresent(member => member.Slot != MemberTable.LocalSlot && member.Id != broadcast.RequestedFrom)

@@ -12,8 +12,8 @@ internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, Broadcas
 {
     private readonly Dictionary<NodeInstance, BroadcastOrigin> _origins = [];
     private readonly Queue<BroadcastOrigin> _order = new();
-    private readonly PriorityQueue<KeptBroadcast, Instant> _byAge = new();
-    private readonly List<KeptBroadcast> _outdated = [];
+    private readonly PriorityQueue<RetainedBroadcast, Instant> _byAge = new();
+    private readonly List<RetainedBroadcast> _outdated = [];
     private readonly List<BroadcastOrigin> _activeOrigins = [];
 
     /// <summary>Whether this node keeps broadcasts at all.</summary>
@@ -58,7 +58,7 @@ internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, Broadcas
             Evict(_byAge.Dequeue());
         }
 
-        var kept = new KeptBroadcast(origin, sequence, body, sentAt, isLarge);
+        var kept = new RetainedBroadcast(origin, sequence, body, sentAt, isLarge);
         _byAge.Enqueue(kept, sentAt);
         if (origin.Count == 0)
         {
@@ -87,13 +87,13 @@ internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, Broadcas
 
     private bool HasCapacityFor(int bytes) => Count < BroadcastLimits.MaxKept && Bytes + bytes <= maxBytes;
 
-    private void Evict(KeptBroadcast kept)
+    private void Evict(RetainedBroadcast kept)
     {
         counters.Dropped.Add();
         Remove(kept);
     }
 
-    private void Remove(KeptBroadcast kept)
+    private void Remove(RetainedBroadcast kept)
     {
         var origin = kept.Origin;
         origin.Remove(kept);

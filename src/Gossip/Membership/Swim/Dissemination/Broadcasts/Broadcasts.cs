@@ -121,7 +121,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     /// <summary>Whether a broadcast fits an empty datagram. A rumour that does not fit would stay queued forever, and block later ones.</summary>
     private bool FitsRumour(int bodyLength) => PacketHeader.Size + RumourFraming + bodyLength <= context.Options.MaxDatagramSize;
 
-    private void CountArrival(WantedBroadcast? wanted, bool isRumour)
+    private void CountArrival(MissingBroadcast? wanted, bool isRumour)
     {
         if (wanted is null || isRumour)
         {

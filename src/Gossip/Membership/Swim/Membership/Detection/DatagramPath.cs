@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Swim;
 
 /// <summary>Whether datagrams travel to a member and back, as far as this node knows.</summary>
-internal enum DatagramVerdict : byte
+internal enum UdpReachability : byte
 {
     Open,
 

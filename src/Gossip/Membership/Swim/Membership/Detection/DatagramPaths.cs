@@ -65,7 +65,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
 
     private TimeSpan StepInterval => context.Timing.PathCheckStep;
 
-    private bool IsCutOff => context.Self.Datagrams != DatagramVerdict.Open;
+    private bool IsCutOff => context.Self.Datagrams != UdpReachability.Open;
 
     public void Start() => _isRunning = !context.Self.StreamOnly;
 
@@ -117,7 +117,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
         {
             sender.Path.LastAnswer = Now;
             _lastAnswered = sender;
-            if (_isRunning && sender.Datagrams != DatagramVerdict.Open && answers is > 0 and <= AnswersToOpen)
+            if (_isRunning && sender.Datagrams != UdpReachability.Open && answers is > 0 and <= AnswersToOpen)
             {
                 OnRetryAnswered(sender, answers);
             }
@@ -219,10 +219,10 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
 
     private void Block(Member member)
     {
-        member.Datagrams = DatagramVerdict.Blocked;
+        member.Datagrams = UdpReachability.Blocked;
         if (!IsCutOff && !HasAnyAnsweredSince(member.Path.CheckStarted))
         {
-            ChangeAll(DatagramVerdict.Open, DatagramVerdict.PresumedBlocked, context.Self.Traits | CutOff);
+            ChangeAll(UdpReachability.Open, UdpReachability.PresumedBlocked, context.Self.Traits | CutOff);
         }
 
         IsRetrying = true;
@@ -239,7 +239,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
         for (var i = 0; i < context.Table.SlotCount && pinged < PathsPerRetry; i++)
         {
             _retrySlot = (_retrySlot + 1) % context.Table.SlotCount;
-            if (context.Table[_retrySlot] is { Datagrams: not DatagramVerdict.Open } member)
+            if (context.Table[_retrySlot] is { Datagrams: not UdpReachability.Open } member)
             {
                 isAnyBlocked = true;
                 if (MayPing(member))
@@ -253,7 +253,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
         if (IsCutOff && pinged == 0 && !context.Table.All.Any(static member => member.State == MemberState.Dead))
         {
             // All members that use UDP have left, so no answer could ever lift the verdict. Dead ones may only be behind a partition.
-            ChangeAll(DatagramVerdict.PresumedBlocked, DatagramVerdict.Open, context.Options.Traits);
+            ChangeAll(UdpReachability.PresumedBlocked, UdpReachability.Open, context.Options.Traits);
             context.Outbox.ViewChanged = true;
         }
 
@@ -269,16 +269,16 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
             return;
         }
 
-        member.Datagrams = DatagramVerdict.Open;
+        member.Datagrams = UdpReachability.Open;
         context.Outbox.ViewChanged = true;
         if (IsCutOff)
         {
-            ChangeAll(DatagramVerdict.PresumedBlocked, DatagramVerdict.Open, context.Options.Traits);
+            ChangeAll(UdpReachability.PresumedBlocked, UdpReachability.Open, context.Options.Traits);
         }
     }
 
     /// <summary>Changes a verdict for all members including this node, and announces new traits. Members take them only with a higher incarnation.</summary>
-    private void ChangeAll(DatagramVerdict from, DatagramVerdict to, MemberTraits traits)
+    private void ChangeAll(UdpReachability from, UdpReachability to, MemberTraits traits)
     {
         foreach (var member in context.Table.All)
         {

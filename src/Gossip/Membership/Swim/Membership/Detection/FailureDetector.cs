@@ -23,7 +23,7 @@ internal sealed class FailureDetector : IEnginePart
     private readonly ProbeSchedule _schedule;
     private readonly DatagramPaths _paths;
     private readonly Verdicts _verdicts;
-    private readonly RollCall _rollCall;
+    private readonly ExtendedProbe _extendedProbe;
     private readonly List<Probe> _probes = [];
     private readonly Stack<Probe> _pool = []; // a pool of finished probes, so that constant probing does not allocate
     private readonly List<Member> _helpers = [];
@@ -39,7 +39,7 @@ internal sealed class FailureDetector : IEnginePart
         _schedule = schedule;
         _paths = paths;
         _verdicts = verdicts;
-        _rollCall = new RollCall(context, _probes, PingOnAllPaths);
+        _extendedProbe = new ExtendedProbe(context, _probes, PingOnAllPaths);
         _sequence = context.Random.NextUInt64() >> 40; // small enough for a short varint, different after a restart
         _isHelper = CanHelp;
         Relay = new ProbeRelay(context, NextSequence);
@@ -137,7 +137,7 @@ internal sealed class FailureDetector : IEnginePart
     {
         if (request.Endpoint.IsNone)
         {
-            _rollCall.OnQuestion(request, requester, source);
+            _extendedProbe.OnQuestion(request, requester, source);
         }
         else
         {
@@ -154,7 +154,7 @@ internal sealed class FailureDetector : IEnginePart
         }
 
         _verdicts.OnHeard(sender);
-        _rollCall.OnPacket(sender.Instance);
+        _extendedProbe.OnPacket(sender.Instance);
         for (var i = _probes.Count - 1; i >= 0; i--)
         {
             if (_probes[i].Refused && _probes[i].Instance == sender.Instance)
@@ -203,7 +203,7 @@ internal sealed class FailureDetector : IEnginePart
         {
             probe.Helpers[helper] = (sender, true);
             AddEvidence(probe, sender, EvidenceKind.IndirectProbeFailed);
-            _rollCall.Ask(probe, RollCallQuestions.Ack);
+            _extendedProbe.Ask(probe, ExtendedProbeQuery.Ack);
         }
     }
 
@@ -219,7 +219,7 @@ internal sealed class FailureDetector : IEnginePart
             {
                 probe.StreamFailed = true;
                 AddEvidence(probe, _context.Self.Id, EvidenceKind.StreamProbeRefused);
-                _rollCall.Ask(probe, refused ? RollCallQuestions.AnyPacket : RollCallQuestions.AckOnStream);
+                _extendedProbe.Ask(probe, refused ? ExtendedProbeQuery.AnyPacket : ExtendedProbeQuery.AckOnStream);
                 if (refused)
                 {
                     probe.Refused = true;
@@ -359,7 +359,7 @@ internal sealed class FailureDetector : IEnginePart
     {
         End(probe); // the pooled object is still safe to read, because nothing below starts another probe
         _context.Options.ProbeCounters.OnFailed(probe.Target);
-        _rollCall.OnFailed(probe);
+        _extendedProbe.OnFailed(probe);
         if (!probe.StreamFailed)
         {
             AddEvidence(probe, _context.Self.Id, EvidenceKind.StreamProbeTimedOut);

@@ -27,11 +27,11 @@ internal sealed class Probe(Member target)
     /// <summary>Whether the probe repeats one that was answered despite a refusal.</summary>
     public bool IsConfirmation { get; set; }
 
-    /// <summary>Whether the probe may ask all members in a <see cref="RollCall"/>, even if it is not in the sample.</summary>
+    /// <summary>Whether the probe may ask all members in a <see cref="ExtendedProbe"/>, even if it is not in the sample.</summary>
     public bool SkipsSampling { get; set; }
 
-    /// <summary>What a <see cref="RollCall"/> has asked. After any question, the acknowledgement of any member counts.</summary>
-    public RollCallQuestions Asked { get; set; }
+    /// <summary>What a <see cref="ExtendedProbe"/> has asked. After any question, the acknowledgement of any member counts.</summary>
+    public ExtendedProbeQuery Asked { get; set; }
 
     /// <summary>Whether the roll call went to all members, and not only to a sample.</summary>
     public bool HasAskedAll { get; set; }
@@ -49,12 +49,12 @@ internal sealed class Probe(Member target)
         IsIndirect = false;
         StreamFailed = false;
         Refused = false;
-        Asked = RollCallQuestions.None;
+        Asked = ExtendedProbeQuery.None;
         HasAskedAll = false;
         Helpers.Clear();
     }
 
-    public bool AcceptsAckFrom(NodeId sender) => Asked != RollCallQuestions.None || sender == Target.Id || IndexOfHelper(sender) >= 0;
+    public bool AcceptsAckFrom(NodeId sender) => Asked != ExtendedProbeQuery.None || sender == Target.Id || IndexOfHelper(sender) >= 0;
 
     public int IndexOfHelper(NodeId id)
     {

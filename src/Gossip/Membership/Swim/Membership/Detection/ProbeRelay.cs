@@ -50,7 +50,7 @@ internal sealed class ProbeRelay(EngineContext context, Func<ulong> nextSequence
         var writer = context.Packets.BeginDatagram();
         new ProbeMessage { Sequence = sequence, Target = request.Target }.Write(ref writer, MessageKind.Ping);
         context.Table.TryFind(request.Target.Id, out var target);
-        var byStream = (request.Traits & MemberTraits.StreamOnly) != MemberTraits.None || target is { Datagrams: not DatagramVerdict.Open };
+        var byStream = (request.Traits & MemberTraits.StreamOnly) != MemberTraits.None || target is { Datagrams: not UdpReachability.Open };
         context.Packets.Send(ref writer, byStream ? TransmitPath.Stream : TransmitPath.Datagram, request.Endpoint);
         if (target is not null && target.Instance == request.Target)
         {

@@ -43,7 +43,7 @@ internal sealed class Verdicts(EngineContext context)
         {
             if (member.Endpoint == endpoint && member.Slot != MemberTable.LocalSlot)
             {
-                var lives = SignsOfLife.Exist(context.Timing, context.Table, member, isConnected?.Invoke(member.Instance) == true, context.Now.Time);
+                var lives = LivenessEvidence.Exist(context.Timing, context.Table, member, isConnected?.Invoke(member.Instance) == true, context.Now.Time);
                 Record(member, refuses: !lives, member.IsUnlisted);
             }
         }

@@ -35,7 +35,7 @@ internal sealed class IdentityClaim
     /// <summary>How many of these bits stay random for an empty directory. Its count of openings takes the higher ones.</summary>
     private const int RandomBitsIfEmpty = 32;
 
-    private ClaimGrounds _grounds;
+    private ClaimEvidence _grounds;
     private ulong _openPrecedence;
 
     public ClaimState State { get; private set; } = ClaimState.Held;
@@ -71,7 +71,7 @@ internal sealed class IdentityClaim
     /// <summary>Opens the claim of a starting node that may vote.</summary>
     /// <param name="grounds">What the node knows of its directory.</param>
     /// <param name="random">Decides between equal ranks.</param>
-    public void Open(ClaimGrounds grounds, ulong random)
+    public void Open(ClaimEvidence grounds, ulong random)
     {
         _grounds = grounds;
         _openPrecedence = ((ulong)grounds.Rank << RandomBits) | GetTieBreaker(grounds.EmptyOpenings, random) | 1;
@@ -253,7 +253,7 @@ internal readonly record struct ClaimStatement(Guid ReplicaId, ulong Precedence,
 /// <param name="Rank">How much of the place where the directory was last used is this node's: none, the machine's name or the address, or both.</param>
 /// <param name="MayBeCopy">Whether the directory comes from another machine, which may be about to start at one of the seeds.</param>
 /// <param name="IsNew">Whether the node has no stored data. It may then be the successor of a process that is about to stop.</param>
-internal readonly record struct ClaimGrounds(Guid ReplicaId, byte Rank, bool MayBeCopy = false, bool IsNew = false)
+internal readonly record struct ClaimEvidence(Guid ReplicaId, byte Rank, bool MayBeCopy = false, bool IsNew = false)
 {
     /// <inheritdoc cref="ClaimStatement.Openings"/>
     public ulong Openings { get; init; }

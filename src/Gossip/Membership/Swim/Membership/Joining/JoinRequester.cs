@@ -5,7 +5,7 @@ namespace Gossip.Swim;
 
 /// <summary>
 /// The newcomer's side of a join. It sends a request over a connection to a member (the host), whose <see cref="JoinResponder"/> replies. An accepted newcomer
-/// checks the host in turn, and presents itself by sending its state and metadata. <see cref="Introduction"/> then completes the join.
+/// checks the host in turn, and presents itself by sending its state and metadata. <see cref="JoinCompletion"/> then completes the join.
 /// </summary>
 internal sealed class JoinRequester(
     EngineContext context, JoinCompatibility compatibility, MembershipRules rules, FailureDetector detector, Action<NodeInstance, NodeEndpoint> onAdmitted)
@@ -93,7 +93,7 @@ internal sealed class JoinRequester(
     }
 
     /// <summary>Handles the reply to a pending request. Returns true if this node has joined.</summary>
-    public bool OnReply(in JoinMessage reply, in PacketHeader header, TableMark? otherTable)
+    public bool OnReply(in JoinMessage reply, in PacketHeader header, TableIdTag? otherTable)
     {
         var pending = _pending[reply.Token];
         if (otherTable is { } other && !pending.MayMerge && IsAwaited(reply.Token) && context.Guard.CanContest(other))

@@ -21,7 +21,7 @@ internal sealed class TableAges
     private volatile ImmutableDictionary<ulong, Instant> _createdAt = [];
 
     /// <summary>Notes that a table has existed at a time.</summary>
-    public void OnExisted(TableMark table, Instant time)
+    public void OnExisted(TableIdTag table, Instant time)
     {
         var known = _createdAt;
         var earliest = Instant.Min(time, known.GetValueOrDefault(table.Parent, Instant.Never));
@@ -32,12 +32,12 @@ internal sealed class TableAges
         }
     }
 
-    public TimeSpan GetAge(TableMark table, Instant now) => now - _createdAt.GetValueOrDefault(table.Table, now);
+    public TimeSpan GetAge(TableIdTag table, Instant now) => now - _createdAt.GetValueOrDefault(table.Table, now);
 
     /// <summary>Gets the age of the table that was created last, or null. Any thread may ask.</summary>
     public TimeSpan? GetLowestAge(Instant now) => _createdAt is { IsEmpty: false } known ? now - known.Values.Max() : null;
 
-    public bool IsOlder(TableMark table, TableMark other, Instant now)
+    public bool IsOlder(TableIdTag table, TableIdTag other, Instant now)
     {
         var lead = GetAge(table, now) - GetAge(other, now);
         return lead.Duration() < Margin ? table.Table < other.Table : lead > TimeSpan.Zero;
@@ -45,6 +45,6 @@ internal sealed class TableAges
 }
 
 /// <summary>Another table without data directories, whose nodes have become members.</summary>
-/// <param name="Table">See <see cref="TableMark.Table"/>.</param>
+/// <param name="Table">See <see cref="TableIdTag.Table"/>.</param>
 /// <param name="IsOlder">Whether it was created before this node's table.</param>
 internal readonly record struct RivalTable(ulong Table, bool IsOlder);

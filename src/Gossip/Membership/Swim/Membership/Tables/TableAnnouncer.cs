@@ -3,7 +3,7 @@ using Gossip.Wire;
 
 namespace Gossip.Swim;
 
-/// <summary>Tells nodes outside the view that this cluster has a table, by sending them a <see cref="TableCall"/>.</summary>
+/// <summary>Tells nodes outside the view that this cluster has a table, by sending them a <see cref="TableAnnouncement"/>.</summary>
 /// <remarks>
 /// A seed that restarts without its data knows no member, and could bootstrap a second table. The members therefore call its address without backoff while it
 /// is absent, and a starting node listens briefly before it bootstraps. Calls also track whether a cluster with another table (a rival) still runs.
@@ -23,8 +23,8 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     private const long JoinToken = long.MinValue;
 
     private readonly List<Member> _disconnected = [];
-    private TableRivalry? _rivalry;
-    private TableRivalry? _announced;
+    private TableConflict? _rivalry;
+    private TableConflict? _announced;
     private int _unanswered;
     private long _calls;
     private Instant _nextCall = Instant.Never;
@@ -82,7 +82,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     }
 
     /// <summary>Handles a packet from outside the view, whose table is not foreign.</summary>
-    public void OnCompatible(TableMark mark, TableCall? call, in PacketSource source, Member? sender)
+    public void OnCompatible(TableIdTag mark, TableAnnouncement? call, in PacketSource source, Member? sender)
     {
         var from = call?.Side.Address ?? source.Endpoint;
         if (Guard.Own is null && !mark.IsBorrowed && !from.IsNone)
@@ -99,7 +99,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     }
 
     /// <summary>Handles a packet from a node of another table.</summary>
-    public void OnForeign(TableMark mark, TableCall? call, in PacketSource source)
+    public void OnForeign(TableIdTag mark, TableAnnouncement? call, in PacketSource source)
     {
         if (Guard.Own is null || mark.IsBorrowed)
         {
@@ -113,7 +113,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
                 OnRivalMet(Guard.CanContest(mark));
             }
 
-            _rivalry = new TableRivalry(DescribeOwnSide(), call.Side);
+            _rivalry = new TableConflict(DescribeOwnSide(), call.Side);
             _unanswered = 0;
         }
 
@@ -135,7 +135,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     }
 
     /// <summary>Whether to record a rival's node. This node tracks only one, and switches to another only if the first has stopped answering.</summary>
-    private bool ShouldTrack(TableSide other) => _rivalry is null || other.Address == _rivalry.Other.Address || _unanswered > 1;
+    private bool ShouldTrack(TableMembers other) => _rivalry is null || other.Address == _rivalry.Other.Address || _unanswered > 1;
 
     private void CallAbsentNodes()
     {
@@ -195,7 +195,7 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
 
         try
         {
-            metadata.Change([new MetadataEdit(MetadataKind.System, TableRivalry.MetadataKey, _rivalry is null ? default(MetadataValue?) : _rivalry.Encode())]);
+            metadata.Change([new MetadataEdit(MetadataKind.System, TableConflict.MetadataKey, _rivalry is null ? default(MetadataValue?) : _rivalry.Encode())]);
             _announced = _rivalry;
         }
         catch (GossipException)
@@ -223,11 +223,11 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
     private WireWriter WriteCall(bool isAnswer)
     {
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
-        TableCall.Write(ref writer, (int)MessageKind.TableCall, new TableCall(DescribeOwnSide(), isAnswer));
+        TableAnnouncement.Write(ref writer, (int)MessageKind.TableAnnouncement, new TableAnnouncement(DescribeOwnSide(), isAnswer));
         return writer;
     }
 
-    private TableSide DescribeOwnSide()
+    private TableMembers DescribeOwnSide()
     {
         var first = context.Self;
         foreach (var member in context.Table.All)
@@ -238,6 +238,6 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
             }
         }
 
-        return new TableSide(context.Self.Endpoint, Guard.Own!.HasMajority, context.Table.PresentCount, first.Instance.Generation, Guard.Own.Mark.Table);
+        return new TableMembers(context.Self.Endpoint, Guard.Own!.HasMajority, context.Table.PresentCount, first.Instance.Generation, Guard.Own.Mark.Table);
     }
 }

@@ -5,11 +5,11 @@ namespace Gossip.Swim;
 
 /// <summary>
 /// Keeps two clusters with different agreed tables from merging. They can have the same name and key, and a node of one can get the address of a dead member
-/// of the other. A packet from outside the view is therefore accepted only if its <see cref="TableMark"/> is compatible with this node's.
+/// of the other. A packet from outside the view is therefore accepted only if its <see cref="TableIdTag"/> is compatible with this node's.
 /// </summary>
 internal sealed class TableGuard(EngineContext context)
 {
-    private TableMark? _borrowed;
+    private TableIdTag? _borrowed;
     private NodeInstance _lender;
     private Instant _mergesUntil = Instant.LongAgo;
     private RivalTable _reportedRival;
@@ -18,7 +18,7 @@ internal sealed class TableGuard(EngineContext context)
     public OwnTable? Own { get; private set; }
 
     /// <summary>The node's own mark, or else that of a member, for as long as that member is present.</summary>
-    public TableMark? Mark => Own?.Mark ?? (IsLenderPresent ? _borrowed : null);
+    public TableIdTag? Mark => Own?.Mark ?? (IsLenderPresent ? _borrowed : null);
 
     /// <summary>
     /// Whether a join through a seed may enter a cluster with another table. A node without a majority needs that to learn that the cluster has a newer table.
@@ -42,20 +42,20 @@ internal sealed class TableGuard(EngineContext context)
     }
 
     /// <summary>Whether one of this node's table and another would give way by itself, so that their clusters can merge.</summary>
-    public bool CanContest(TableMark other) => Own is { IsInMemory: true } && other.Age > 0;
+    public bool CanContest(TableIdTag other) => Own is { IsInMemory: true } && other.Age > 0;
 
     /// <summary>Lets the next joins enter a cluster with another table, because the application asks for them.</summary>
     public void AllowMerge() => _mergesUntil = Now + context.Timing.JoinTimeout;
 
-    public bool IsForeign(TableMark mark) => Mark?.IsForeignTo(mark) == true;
+    public bool IsForeign(TableIdTag mark) => Mark?.IsForeignTo(mark) == true;
 
     /// <summary>Handles the mark of an accepted packet.</summary>
-    public void OnMark(TableMark mark, NodeInstance sender)
+    public void OnMark(TableIdTag mark, NodeInstance sender)
     {
         Borrow(mark, sender);
         if (mark.Age > 0)
         {
-            Ages.OnExisted(mark, Now - (TableMark.AgeUnit * (mark.Age - 1)));
+            Ages.OnExisted(mark, Now - (TableIdTag.AgeUnit * (mark.Age - 1)));
         }
         else if (!mark.IsBorrowed)
         {
@@ -70,19 +70,19 @@ internal sealed class TableGuard(EngineContext context)
 
     public void WriteMark(ref WireWriter writer)
     {
-        if (Mark is not { } mark || writer.Remaining < TableMark.MaxSize)
+        if (Mark is not { } mark || writer.Remaining < TableIdTag.MaxSize)
         {
             return;
         }
 
         // An age that is too low does no harm, because a receiver keeps the highest one.
-        var limit = writer.Remaining >= TableMark.MaxSizeWithAge ? int.MaxValue : TableMark.MaxShortAge;
-        var age = Own is { IsInMemory: true } ? (int)Math.Min((Ages.GetAge(mark, Now).Ticks / TableMark.AgeUnit.Ticks) + 1, limit) : 0;
-        TableMark.Write(ref writer, (int)MessageKind.TableMark, mark with { Age = age });
+        var limit = writer.Remaining >= TableIdTag.MaxSizeWithAge ? int.MaxValue : TableIdTag.MaxShortAge;
+        var age = Own is { IsInMemory: true } ? (int)Math.Min((Ages.GetAge(mark, Now).Ticks / TableIdTag.AgeUnit.Ticks) + 1, limit) : 0;
+        TableIdTag.Write(ref writer, (int)MessageKind.TableIdTag, mark with { Age = age });
     }
 
     /// <summary>Adopts the mark of a member while this node has no table, so that this node cannot link two clusters with different tables.</summary>
-    private void Borrow(TableMark mark, NodeInstance sender)
+    private void Borrow(TableIdTag mark, NodeInstance sender)
     {
         var mayBorrow = Own is null && !mark.IsBorrowed && !context.Options.IsClient;
         if (mayBorrow && context.Table.TryFind(sender.Id, out var member) && member.IsPresent)
@@ -107,4 +107,4 @@ internal sealed class TableGuard(EngineContext context)
 /// <param name="HasMajority">Whether a majority of its voters serves.</param>
 /// <param name="Founders">The addresses at which a node could start without finding a member, and create a second table.</param>
 /// <param name="IsInMemory">Whether the table spans machines without data directories, so that restarted nodes may have forgotten it.</param>
-internal sealed record OwnTable(TableMark Mark, bool HasMajority, IReadOnlyList<NodeEndpoint> Founders, bool IsInMemory = false);
+internal sealed record OwnTable(TableIdTag Mark, bool HasMajority, IReadOnlyList<NodeEndpoint> Founders, bool IsInMemory = false);

@@ -15,7 +15,7 @@ internal sealed class CreationRun
     private const int Patience = 80;
 
     private readonly CreationScene _scene;
-    private readonly AgreementEngines _cluster;
+    private readonly PaxosEngines _cluster;
     private readonly int[] _nodes = [.. Enumerable.Range(0, Places)];
     private readonly Dictionary<ScriptedNode, Phase> _phases = [];
     private ScriptedNode? _holder;
@@ -27,7 +27,7 @@ internal sealed class CreationRun
     public CreationRun(CreationScene scene)
     {
         _scene = scene;
-        _cluster = new AgreementEngines { Intercept = Observe, Configure = Configure };
+        _cluster = new PaxosEngines { Intercept = Observe, Configure = Configure };
     }
 
     /// <summary>The states that the run has passed after its last fault, each with a time at which it held.</summary>
@@ -131,7 +131,7 @@ internal sealed class CreationRun
         }
     }
 
-    private AgreementSetup Configure(AgreementSetup setup) => setup with
+    private PaxosSetup Configure(PaxosSetup setup) => setup with
     {
         Self = new NodeInstance(setup.Self.Id, (ulong)_cluster.Now.Ticks),
         Acceptor = _scene.Mode.Proof != LossProof.Unlisted ? setup.Acceptor
@@ -156,7 +156,7 @@ internal sealed class CreationRun
     private void NoteState()
     {
         var phases = _nodes.Select(node => _cluster.Members.TryGetValue(node, out var member) ? $"{member == _holder}{_phases.GetValueOrDefault(member)}" : "");
-        var at = _cluster.Now + AgreementEngines.Step - _begunAt;
+        var at = _cluster.Now + PaxosEngines.Step - _begunAt;
         States.RemoveAll(state => state.At == at);
         States.Add(($"{_cutOff} {_isOrdered} {string.Join(' ', phases)}", at));
     }
@@ -192,7 +192,7 @@ internal sealed class CreationRun
     /// <summary>What tells the states of a node apart: its decision, and how far its acceptor has got.</summary>
     private readonly record struct Phase(int Ordinal, bool IsQuorate, string Wait, long AcceptorEpoch, bool HasPromised, bool HasAccepted, bool IsStaged)
     {
-        public static Phase Of(AgreementEngine engine) => new(
+        public static Phase Of(PaxosEngine engine) => new(
             engine.HistoryId.IsNone ? -1 : engine.HistoryId.Ordinal,
             engine.IsQuorate,
             engine.IsQuorate ? "" : engine.WaitReason,

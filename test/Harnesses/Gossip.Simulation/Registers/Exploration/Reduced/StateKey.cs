@@ -218,7 +218,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     private void WriteAll(ArrayBufferWriter<byte> to, IEnumerable items, int[] renaming)
     {
         // The proposer also reads the first promise, so their order counts.
-        var isOrdered = items is Dictionary<AcceptorId, (Ballot, RegisterValue, RoundNote?)>
+        var isOrdered = items is Dictionary<AcceptorId, (Ballot, RegisterValue, RoundMetadata?)>
             || !(items is IDictionary || (items.GetType().IsGenericType && items.GetType().GetGenericTypeDefinition() == typeof(HashSet<>)));
         var parts = new List<byte[]>();
         foreach (var element in items)
