@@ -68,7 +68,7 @@ internal sealed class FloorWrites(SystemName step, string file, string[] keys, b
 
         if (step >= SystemName.Dispatch)
         {
-            var evaluation = new Evaluation(_register);
+            var evaluation = new BatchEvaluator(_register);
             _register = evaluation.TryReplay(batch) ? evaluation.Value(batch) : throw new InvalidDataException("A batch does not fit the entries.");
         }
 

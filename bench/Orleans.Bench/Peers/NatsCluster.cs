@@ -12,8 +12,17 @@ internal sealed class NatsCluster(Process[] servers, DirectoryInfo home, string 
 
     public string Url => url;
 
-    public static async Task<NatsCluster> StartAsync()
+    /// <summary>Starts the servers. Returns null, and says why, if the installed one is too old.</summary>
+    public static async Task<NatsCluster?> TryStartAsync()
     {
+        using var asked = Process.Start(new ProcessStartInfo("nats-server", "-v") { RedirectStandardOutput = true })!;
+        var version = Version.Parse((await asked.StandardOutput.ReadToEndAsync()).Split('v')[^1].Trim());
+        if (version < new Version(2, 10))
+        {
+            Console.WriteLine($"JetStream is left out. Orleans' provider needs the subject transforms of nats-server 2.10, and this is {version}.");
+            return null;
+        }
+
         var ports = FreePorts.Find(2 * Replicas);
         var home = Directory.CreateTempSubdirectory("gossip-nats-");
         string[] routes = [.. ports.Skip(Replicas).Select(static port => $"nats://127.0.0.1:{port}")];

@@ -11,7 +11,7 @@ namespace Orleans.Clustering.Gossip;
 internal sealed class HostBuildHook : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {
     private const string ListenerName = "Microsoft.Extensions.Hosting";
-    private const string EventName = "HostBuildHook";
+    private const string EventName = "HostBuilding";
 
     private static readonly HostBuildHook Instance = new();
 

@@ -31,7 +31,7 @@ public sealed class OperatorRequestTests
         dead.Write(id);
 
         Assert.False(await cluster.RunAsync(client.ForgetAsync(dead, Token), Token));
-        Assert.Equal([0], (await AskAsync(cluster, client, "a", Removals.ForgetMessageType, id)).Reply.Encoded.ToArray());
+        Assert.Equal([0], (await AskAsync(cluster, client, "a", RemovalRequests.ForgetMessageType, id)).Reply.Encoded.ToArray());
         await cluster.KillAsync("c");
         await cluster.UntilAsync(() => cluster.Nodes.Values.All(node => node.View.Find(dead)!.State == MemberState.Dead), cancellationToken: Token);
 
@@ -190,7 +190,7 @@ public sealed class OperatorRequestTests
         await using var cluster = await MemoryNodes.StartAsync(
             ["a", "b"], static options => options.AllowUpdates = options.AllowLeaveRequests = true, cancellationToken: Token);
 
-        foreach (var type in new[] { Removals.ForgetMessageType, LeaveRequests.LeaveMessageType, HandOverRequests.HandOverMessageType })
+        foreach (var type in new[] { RemovalRequests.ForgetMessageType, LeaveRequests.LeaveMessageType, HandOverRequests.HandOverMessageType })
         {
             Assert.Equal(Answer.Refused("the request is malformed").Error, (await AskAsync(cluster, cluster["b"], "a", type, [0xFF, 0xFF, 0xFF])).Error);
         }

@@ -124,7 +124,7 @@ public sealed record TableVoter(
     public long MissingChanges { get; init; }
 
     /// <summary>Says what the voter lacks. Null if it is current.</summary>
-    internal string? LagText => BehindFor == TimeSpan.Zero ? null : Agreement.VoterLag.Describe(Node, MissingChanges, BehindFor);
+    internal string? LagText => BehindFor == TimeSpan.Zero ? null : Paxos.VoterLag.Describe(Node, MissingChanges, BehindFor);
 
     /// <inheritdoc cref="Paxos.PaxosAnnouncement.Kernel"/>
     internal ulong Kernel { get; init; }

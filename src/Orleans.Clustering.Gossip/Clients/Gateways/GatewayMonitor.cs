@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Runs the <see cref="GatewayMasks"/> of a client.</summary>
-internal sealed partial class GatewayMonitor(GossipNode node, IServiceProvider services, SafeLogger<GatewayMonitor> logger)
+internal sealed partial class GatewayMonitor(GossipNode node, IServiceProvider services, SafeLogger<GatewayWatch> logger)
 {
     /// <summary>Short beside the second that gossip needs for a suspicion, and beside the two after which Orleans ends a mask.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(200);

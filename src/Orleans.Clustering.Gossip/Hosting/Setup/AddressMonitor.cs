@@ -8,7 +8,7 @@ using Member = Gossip.ClusterMember;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Runs the <see cref="AddressCheck"/> for each silo that this silo or client finds, and logs the faults. Errors of the start repeat them.</summary>
-internal sealed partial class AddressMonitor(GossipNode node, SafeLogger<AddressMonitor> logger) : IDisposable
+internal sealed partial class AddressMonitor(GossipNode node, SafeLogger<AddressWatch> logger) : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(4);
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Fetches the membership from the memory of a silo, for a client. Not thread-safe.</summary>
-internal sealed partial class MembershipFetcher(IGrainFactory grains, IClusterManifestProvider manifests, SafeLogger<MembershipFetcher> logger)
+internal sealed partial class MembershipFetcher(IGrainFactory grains, IClusterManifestProvider manifests, SafeLogger<MembershipCopies> logger)
 {
     /// <summary>Orleans binds each grain key to one gateway, so another key mostly reaches another silo. Each key can cost each silo an activation.</summary>
     private const int Keys = 8;

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Makes Orleans read its table, with any provider, when another silo says that this one was declared dead. If so, Orleans stops the silo.</summary>
-internal sealed partial class DeathNoticeListener(SiloNode silo, IServiceProvider services, SafeLogger<DeathNoticeListener> logger)
+internal sealed partial class DeathNoticeListener(SiloNode silo, IServiceProvider services, SafeLogger<DeathNoticeWatch> logger)
     : SiloTask(silo.Node, logger)
 {
     /// <summary>The shortest time between two reads, because all other silos repeat their notices.</summary>

@@ -9,7 +9,7 @@ using Orleans.Configuration;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Keeps a silo from starting while silos of its cluster run on another membership table. Each side would activate the same grains.</summary>
-internal sealed partial class SplitBrainGuard(IServiceProvider services, IOptions<ClusterMembershipOptions> options, SafeLogger<SplitBrainGuard> logger)
+internal sealed partial class SplitBrainGuard(IServiceProvider services, IOptions<ClusterMembershipOptions> options, SafeLogger<SplitGuard> logger)
 {
     /// <summary>The longest wait for a replaced provider, whose database may be gone for good.</summary>
     public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);

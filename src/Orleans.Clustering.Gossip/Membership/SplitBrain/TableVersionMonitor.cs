@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// that it believes to be alive. Without this class, a silo that was declared dead while paused would keep serving grains for up to a minute. Once the silo
 /// reads that it is dead, Orleans stops it.
 /// </summary>
-internal sealed partial class TableVersionMonitor(SiloNode silo, TableMode table, IServiceProvider services, SafeLogger<TableVersionMonitor> logger)
+internal sealed partial class TableVersionMonitor(SiloNode silo, TableMode table, IServiceProvider services, SafeLogger<TableWatch> logger)
     : SiloTask(silo.Node, logger)
 {
     /// <summary>

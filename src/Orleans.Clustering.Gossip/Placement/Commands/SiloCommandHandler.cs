@@ -16,7 +16,7 @@ internal sealed partial class SiloCommandHandler(
     AddressCaches caches,
     StoppingSilos stopping,
     IOptions<GossipClusteringOptions> options,
-    SafeLogger<SiloCommandHandler> logger) : ILifecycleParticipant<ISiloLifecycle>
+    SafeLogger<SiloOrderDesk> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
     public const int MaxOrderBytes = 64 * 1024;
 
@@ -190,5 +190,5 @@ internal sealed partial class SiloCommandHandler(
     private SiloAddress? FindSilo(NodeId other) => node.View.Find(other) is { } member ? SiloAddressMetadata.SiloOf(member) : null;
 
     [LoggerMessage(90, LogLevel.Information, "Received a command from node {Sender}: {Order}.")]
-    private partial void LogOrder(NodeInstance sender, string command);
+    private partial void LogOrder(NodeInstance sender, string order);
 }

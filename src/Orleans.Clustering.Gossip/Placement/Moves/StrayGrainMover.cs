@@ -17,7 +17,7 @@ internal sealed partial class StrayGrainMover(
     Destinations destinations,
     SiloManifests manifests,
     IClusterMembershipService membership,
-    SafeLogger<StrayGrainMover> logger) : SiloTask(node, logger)
+    SafeLogger<StrayGrains> logger) : SiloTask(node, logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

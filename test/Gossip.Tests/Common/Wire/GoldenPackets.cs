@@ -139,7 +139,7 @@ internal static class GoldenPackets
         where kind is (>= MessageKind.AcceptorRequest and <= MessageKind.Event) or (>= MessageKind.CoordinationRequest and <= MessageKind.CoordinationEvent)
         select (
             $"{kind}",
-            PaxosPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, Cluster, A), kind, A.Generation, [1, 2, 3]));
+            PaxosPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, Cluster, A), kind, A.Generation, new byte[] { 1, 2, 3 }));
 
     /// <summary>The packets of streams.</summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Streams

@@ -1,7 +1,9 @@
 using System.Diagnostics.Metrics;
 using System.Text;
 using Gossip.Coordination;
+using Gossip.Hosting;
 using Gossip.Testing;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;
 
 namespace Gossip.Tests.Coordination;

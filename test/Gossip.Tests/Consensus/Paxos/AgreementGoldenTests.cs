@@ -87,7 +87,10 @@ public sealed class AgreementGoldenTests
     public void Agreement_packet_keeps_its_encoding() => Assert.Equal(
         "67010300e7dcba08417ef8c2000102030405060708090a0b0c0d0e0f0000000000001122e2020808a2221203010203",
         Convert.ToHexStringLower(PaxosPacket.Write(
-            new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0xe7dcba08417ef8c2, Life), MessageKind.Turn, Life.Generation, [1, 2, 3])));
+            new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0xe7dcba08417ef8c2, Life),
+            MessageKind.Turn,
+            Life.Generation,
+            new byte[] { 1, 2, 3 })));
 
     [Fact]
     public void Table_changes_keep_their_encoding()

@@ -39,7 +39,7 @@ internal static class EngineState
             // The acceptors that do not answer, or stay behind, influence the choice of voters and the reports, but no vote.
             fields.AddRange(
                 level.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
-                    .Where(field => field.FieldType != typeof(AcceptorResponses) && field.FieldType != typeof(Confirmations)));
+                    .Where(field => field.FieldType != typeof(AcceptorResponses) && field.FieldType != typeof(AcceptorLagTracker)));
         }
 
         return [.. fields];

@@ -9,7 +9,7 @@ internal static class ProposerFields
     /// <summary>The types that a proposer consists of.</summary>
     public static readonly HashSet<Type> Parts =
     [
-        typeof(ProposerState), typeof(ChangeQueue), typeof(Rivals), typeof(VoterChange), typeof(BatchBuilder), typeof(AcceptorProgress),
+        typeof(ProposerState), typeof(ChangeQueue), typeof(RivalProposers), typeof(VoterChange), typeof(BatchBuilder), typeof(AcceptorProgress),
         typeof(PreparePhase), typeof(AcceptPhase), typeof(InstallPhase), typeof(ProposerStateMachine),
     ];
 
@@ -17,11 +17,11 @@ internal static class ProposerFields
     private static readonly FieldInfo ChangeField = StateKey.FieldOf(typeof(Proposer), "_voterChange");
     private static readonly FieldInfo RivalsField = StateKey.FieldOf(typeof(Proposer), "_rivals");
     private static readonly FieldInfo AcceptField = StateKey.FieldOf(typeof(Proposer), "_accept");
-    private static readonly FieldInfo HighestRoundField = StateKey.FieldOf(typeof(Rivals), "_highestRound");
+    private static readonly FieldInfo HighestRoundField = StateKey.FieldOf(typeof(RivalProposers), "_highestRound");
     private static readonly FieldInfo ProposedField = StateKey.FieldOf(typeof(AcceptPhase), "_proposed");
     private static readonly FieldInfo NextBallotField = StateKey.FieldOf(typeof(AcceptPhase), "_nextBallot");
 
-    public static NodeInstance Self(Proposer proposer) => ((Rivals)RivalsField.GetValue(proposer)!).Self;
+    public static NodeInstance Self(Proposer proposer) => ((RivalProposers)RivalsField.GetValue(proposer)!).Self;
 
     public static Ballot NextBallot(Proposer proposer) => (Ballot)NextBallotField.GetValue(AcceptField.GetValue(proposer))!;
 

@@ -44,7 +44,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
     private static readonly HashSet<FieldInfo> DeadInProposers =
     [
         .. Existing<BatchBuilder>("_sessions"),
-        .. Existing<Rivals>("Leader", "Rival", "LeaderSeenAt", "NotBefore", "_backoff"),
+        .. Existing<RivalProposers>("Leader", "Rival", "LeaderSeenAt", "NotBefore", "_backoff"),
     ];
 
     /// <summary>Tags are only compared, and <see cref="Belonging"/> replaces them.</summary>
@@ -129,7 +129,7 @@ internal sealed class StateKey(Reductions reductions, ImmutableArray<AcceptorId>
             return true;
         }
 
-        if (field.FieldType == typeof(AcceptorResponses) || field.FieldType == typeof(Confirmations))
+        if (field.FieldType == typeof(AcceptorResponses) || field.FieldType == typeof(AcceptorLagTracker))
         {
             return false; // it only influences the choice of voters, and the proposer never reads it
         }

@@ -6,9 +6,9 @@ using Xunit;
 namespace Gossip.WebFarm.Tests.SignalR;
 
 [Virtual]
-public sealed class OverflowTests
+public sealed class SlowClientBudgetTests
 {
-    private const int Half = Overflow.MaxBytes / 2;
+    private const int Half = SlowClientBudget.MaxBytes / 2;
 
     private readonly TestClock _clock = new();
     private readonly TaskCompletionSource _written = new();
@@ -16,7 +16,7 @@ public sealed class OverflowTests
     [Fact]
     public async Task Full_overflow_disconnects_only_the_client_that_is_furthest_behind()
     {
-        var overflow = new Overflow(_clock);
+        var overflow = new SlowClientBudget(_clock);
         var old = BeginWrite();
         var recent = BeginWrite();
         await overflow.AddAsync(Half, [old]).InTime();
@@ -31,7 +31,7 @@ public sealed class OverflowTests
     [Fact]
     public async Task Flood_waits_for_room_and_disconnects_no_client()
     {
-        var overflow = new Overflow(_clock);
+        var overflow = new SlowClientBudget(_clock);
         List<LateWrite> writes = [BeginWrite(), BeginWrite()];
         await overflow.AddAsync(Half, writes).InTime();
 
