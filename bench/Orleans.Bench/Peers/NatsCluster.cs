@@ -10,25 +10,21 @@ internal sealed class NatsCluster(Process[] servers, DirectoryInfo home, string 
 {
     private const int Replicas = 3;
 
+    /// <summary>The provider asks for this mapping itself, but servers before 2.10, such as Debian's, ignore that.</summary>
+    private const string Partitions = """mappings = {"events.*.*": "events.{{partition(8,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"}""";
+
     public string Url => url;
 
-    /// <summary>Starts the servers. Returns null, and says why, if the installed one is too old.</summary>
-    public static async Task<NatsCluster?> TryStartAsync()
+    public static async Task<NatsCluster> StartAsync()
     {
-        using var asked = Process.Start(new ProcessStartInfo("nats-server", "-v") { RedirectStandardOutput = true })!;
-        var version = Version.Parse((await asked.StandardOutput.ReadToEndAsync()).Split('v')[^1].Trim());
-        if (version < new Version(2, 10))
-        {
-            Console.WriteLine($"JetStream is left out. Orleans' provider needs the subject transforms of nats-server 2.10, and this is {version}.");
-            return null;
-        }
-
         var ports = FreePorts.Find(2 * Replicas);
         var home = Directory.CreateTempSubdirectory("gossip-nats-");
+        var settings = Path.Combine(home.FullName, "nats.conf");
+        await File.WriteAllTextAsync(settings, Partitions);
         string[] routes = [.. ports.Skip(Replicas).Select(static port => $"nats://127.0.0.1:{port}")];
         Process[] servers = [.. routes.Select((route, i) => Start(
             "-js", "-sd", Path.Combine(home.FullName, $"{i}"), "-n", $"n{i}", "-a", "127.0.0.1", "-p", $"{ports[i]}",
-            "--cluster_name", "bench", "--cluster", route, "--routes", string.Join(',', routes)))];
+            "-c", settings, "--cluster_name", "bench", "--cluster", route, "--routes", string.Join(',', routes)))];
         var elected = new TaskCompletionSource();
         foreach (var server in servers)
         {

@@ -30,10 +30,10 @@ internal sealed class StreamRows(StreamCluster ours, DirectoryInfo folder, int r
 
     private async Task PrintAsync(string[] parts)
     {
-        if (parts.Contains("jetstream") && await NatsCluster.TryStartAsync() is { } nats)
+        if (parts.Contains("jetstream"))
         {
-            using var servers = nats;
-            await using var peer = await StartPeerAsync(StreamKind.JetStream, servers.Url);
+            using var nats = await NatsCluster.StartAsync();
+            await using var peer = await StartPeerAsync(StreamKind.JetStream, nats.Url);
             await CompareRatesAsync(peer);
         }
 
