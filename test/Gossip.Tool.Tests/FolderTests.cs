@@ -52,7 +52,7 @@ public sealed class FolderTests : IDisposable
     {
         await using var tool = network.Start(Tool, [command[0], "--config", settings, .. command[1..]]);
         var ending = tool.WaitForExitAsync();
-        await Task.WhenAny(ending, Task.Delay(mustSucceed ? Timeout.InfiniteTimeSpan : RunningTime));
+        await ((Task)ending).WaitAsync(mustSucceed ? Timeout.InfiniteTimeSpan : RunningTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var hasFailed = mustSucceed && await ending != ExitCode.Success;
         string[] refusals = ["BindAddress is loopback", "is not an option", "member of cluster", "AllowPlaintext"];
         var isRefused = refusals.Any(text => tool.Output.Contains(text, StringComparison.Ordinal));

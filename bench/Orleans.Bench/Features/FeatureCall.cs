@@ -1,5 +1,3 @@
-using Orleans.Bench.Peers;
-
 namespace Orleans.Bench.Features;
 
 internal enum Feature

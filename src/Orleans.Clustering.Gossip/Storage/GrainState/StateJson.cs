@@ -33,9 +33,9 @@ internal sealed class StateJson(JsonSerializerSettings settings) : IPooledObject
 
         var serializer = Serializers.Get();
         using var reader = new TypedValueReader(new PooledTextReader(stored.Span)) { ArrayPool = CharPool.Shared };
-        var state = serializer.Deserialize(reader, typeof(T));
+        var state = serializer.Deserialize<T>(reader);
         Serializers.Return(serializer);
-        return (T?)state;
+        return state;
     }
 
     JsonSerializer IPooledObjectPolicy<JsonSerializer>.Create()

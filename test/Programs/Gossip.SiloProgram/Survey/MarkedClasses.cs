@@ -3,7 +3,7 @@ using System.ComponentModel;
 using System.Runtime.Serialization;
 
 // These classes are written as applications write them, and their stored names must not change.
-#pragma warning disable CA1822, CA1852, IDE0032, IDE0044, IDE0052, IDE0060, MA0002, MA0009, MA0023
+#pragma warning disable CA1822, CA1852, IDE0032, IDE0044, IDE0052, IDE0060, MA0002, MA0009, MA0023, ORLEANS0004
 
 namespace Gossip.SiloProgram.Survey;
 
