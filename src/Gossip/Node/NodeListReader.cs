@@ -43,7 +43,7 @@ internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, Port
                 _list = before.WithFailure(e.Message);
             }
 
-            if (before.ListingState == ListingState.Listed && _list.ListingState != ListingState.Listed)
+            if (before.PlatformListState == PlatformListState.Listed && _list.PlatformListState != PlatformListState.Listed)
             {
                 PaxosLog.Unlisted(node.Logger, node.Endpoint.ToString());
             }

@@ -68,7 +68,7 @@ internal sealed class DeliveryEngine
     }
 
     /// <inheritdoc cref="PendingEntries.BeginCopies"/>
-    public List<EntryCopy> BeginCopies(Instant now, int partition, CopyRule rule) => _entries.BeginCopies(partition, now, rule, _streams);
+    public List<UndeliveredRest> BeginCopies(Instant now, int partition, CopyRule rule) => _entries.BeginCopies(partition, now, rule, _streams);
 
     /// <inheritdoc cref="PendingEntries.OnCopied"/>
     public void OnCopied(Instant now, PendingEntry entry, bool isStored) => _entries.OnCopied(now, entry, isStored);

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Orleans.Streaming.Gossip;
 
 /// <summary>What still waits of an entry.</summary>
-internal sealed record EntryCopy(PendingEntry Entry, StoredBatch[] Batches);
+internal sealed record UndeliveredRest(PendingEntry Entry, StoredBatch[] Batches);
 
 /// <summary>Counts the confirmations of each entry, and decides when it leaves the store, or is replaced by a smaller copy. Pure (no I/O or clocks).</summary>
 /// <remarks>An entry is removed for its copy only when that copy has been read from the store. So no failure and no second reader can lose both.</remarks>
@@ -95,7 +95,7 @@ internal sealed class PendingEntries(Action<string> remove)
     public static void MarkOutdated(Instant now, PendingEntry entry) => entry.OutdatedSince = Instant.Min(entry.OutdatedSince, now);
 
     /// <summary>Describes what is left of the entries that are due. The caller stores that, and calls <see cref="OnCopied"/>.</summary>
-    public List<EntryCopy> BeginCopies(int partition, Instant now, CopyRule rule, IReadOnlyDictionary<StreamId, StreamState> streams)
+    public List<UndeliveredRest> BeginCopies(int partition, Instant now, CopyRule rule, IReadOnlyDictionary<StreamId, StreamState> streams)
     {
         var due = ChooseDue(partition, now, rule);
         Dictionary<PendingBatch, List<WaitingSubscriber>> waiting = [];
@@ -117,7 +117,7 @@ internal sealed class PendingEntries(Action<string> remove)
             }
         }
 
-        return due.ConvertAll(entry => new EntryCopy(entry, Array.ConvertAll(entry.Batches, Describe)));
+        return due.ConvertAll(entry => new UndeliveredRest(entry, Array.ConvertAll(entry.Batches, Describe)));
 
         StoredBatch Describe(PendingBatch batch) =>
             batch.Stored with { Index = batch.Index, Waiting = batch.IsAddressed ? [.. waiting[batch]] : batch.Stored.Waiting };

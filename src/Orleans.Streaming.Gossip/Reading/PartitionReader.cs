@@ -118,7 +118,7 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
         }
     }
 
-    private QueuedValue Encode(EntryCopy copy)
+    private QueuedValue Encode(UndeliveredRest copy)
     {
         var queuedAt = (long)HybridTimestamp.ToMicros(copy.Entry.PublishedAt);
         return new(_queue, new QueuedCopy(copy.Entry.Place, queuedAt, _serializer.SerializeToArray(copy.Batches)).Encode());

@@ -212,6 +212,7 @@ public sealed class HarmlessCheckTests(StateStorage storage) : IClassFixture<Sta
         public bool IsCounted => ++ByPage["home"] > 0;
     }
 
+#pragma warning disable ORLEANS0004 // the missing [Id] is the subject
     [GenerateSerializer]
     internal sealed class Journal
     {
@@ -228,6 +229,7 @@ public sealed class HarmlessCheckTests(StateStorage storage) : IClassFixture<Sta
             return this;
         }
     }
+#pragma warning restore ORLEANS0004
 
     internal sealed class Drawing
     {

@@ -84,7 +84,8 @@ internal sealed class Diagnosis(PaxosContext context, Bootstrapper bootstrapper)
     /// <summary>Describes a problem that this node can have while all voters serve. Empty if there is none.</summary>
     public string DescribeOwnTrouble() => context switch
     {
-        { Selection.ListingState: not ListingState.Listed } => $"This node has stopped voting and writing, because {DescribeUnlisted(context.Setup)}.",
+        { Selection.PlatformListState: not PlatformListState.Listed } =>
+            $"This node has stopped voting and writing, because {DescribeUnlisted(context.Setup)}.",
         { IsStandby: true, HasStorageFailed: true } => $"This node cannot keep the second copy of the {context.Setup.Name}: {StorageTrouble}.",
         _ when bootstrapper.HasBegunEmpty => $"The {context.Setup.Name} has restarted empty, {WhyEmpty}. A restart of this node clears this warning.",
         { Listing.Problem: { } problem } => $"Lost voters cannot be removed automatically at the moment, because the list of all nodes is unusable: {problem}.",

@@ -68,8 +68,8 @@ internal sealed class PaxosContext : IClientNetwork
 
     public bool HasStorageFailed => Selection.HasStorageFailed;
 
-    /// <inheritdoc cref="ListingState.Barred"/>
-    public bool IsBarred => Selection.ListingState == ListingState.Barred;
+    /// <inheritdoc cref="PlatformListState.Barred"/>
+    public bool IsBarred => Selection.PlatformListState == PlatformListState.Barred;
 
     /// <summary>Whether the voters include this node under an earlier replica id.</summary>
     public bool HasLostVoterStorage => !IsVoter && Configuration?.HasVoterOn(Setup.Acceptor.Node) == true;

@@ -428,7 +428,7 @@ internal sealed class PaxosEngine
     private void RunPeriodicCheck(Instant now)
     {
         var hadRegister = Configuration is not null;
-        _context.Selection.ListingState = _context.Listing?.ListingState ?? ListingState.Listed;
+        _context.Selection.PlatformListState = _context.Listing?.PlatformListState ?? PlatformListState.Listed;
         _unopened.Check(now);
         _recovery.Check(now, _voters.Handover.HasBegun);
         _voters.Standby.ChooseVoter();

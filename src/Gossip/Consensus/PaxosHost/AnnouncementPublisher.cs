@@ -20,7 +20,7 @@ internal sealed class AnnouncementPublisher : IAsyncDisposable
 
     private readonly SemaphoreSlim _due = new(0, 1);
     private readonly Lock _gate = new();
-    private readonly RegisterKeys _keys;
+    private readonly RegisterGossipKeys _keys;
     private readonly INodeContext _node;
     private readonly Scheduler _scheduler;
     private readonly Action<MetadataLimitException> _onRefused;
@@ -33,7 +33,7 @@ internal sealed class AnnouncementPublisher : IAsyncDisposable
     /// <param name="node">Announces the values.</param>
     /// <param name="onRefused">Called if the node's tags and metadata leave no room for the notice.</param>
     /// <param name="stopped">Ends the publisher.</param>
-    public AnnouncementPublisher(RegisterKeys keys, INodeContext node, Action<MetadataLimitException> onRefused, CancellationToken stopped)
+    public AnnouncementPublisher(RegisterGossipKeys keys, INodeContext node, Action<MetadataLimitException> onRefused, CancellationToken stopped)
     {
         _keys = keys;
         _node = node;

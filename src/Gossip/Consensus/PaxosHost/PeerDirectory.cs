@@ -7,7 +7,7 @@ namespace Gossip.PaxosHost;
 /// Extracts from a cluster view what the other members announce about a replicated register (the table or the lock store). Each member's
 /// <see cref="PaxosAnnouncement"/> is decoded once and cached. Not thread-safe.
 /// </summary>
-internal sealed class PeerDirectory(RegisterKeys keys)
+internal sealed class PeerDirectory(RegisterGossipKeys keys)
 {
     private readonly Dictionary<NodeId, (ClusterMember Member, PaxosPeer Peer)> _known = [];
 

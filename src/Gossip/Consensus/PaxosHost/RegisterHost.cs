@@ -106,7 +106,7 @@ internal sealed class RegisterHost : INodeService, IRegister, IAsyncDisposable
     /// <summary>The number of predecessors of the register.</summary>
     public int Successions => _successions;
 
-    /// <inheritdoc cref="ListingState.Barred"/>
+    /// <inheritdoc cref="PlatformListState.Barred"/>
     public bool IsBarred => _isBarred;
 
     /// <inheritdoc cref="PaxosContext.UsesDisks"/>

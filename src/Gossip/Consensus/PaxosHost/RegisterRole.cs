@@ -24,7 +24,7 @@ internal sealed record RegisterRole(
     string Name,
     string MetricLabel,
     Func<IRegisterState, long> SizeOf,
-    RegisterKeys Keys,
+    RegisterGossipKeys Keys,
     MessageKind FirstMessageKind,
     Func<string, bool, GossipException> CreateUnavailableException,
     Func<string, GossipException> CreateSupersededException,
@@ -43,4 +43,4 @@ internal sealed record RegisterRole(
 /// <param name="Height">The key of the register's version number (see <see cref="IRegisterState.Height"/>), which the coordinator announces.</param>
 /// <param name="HeightStep">The version number is announced only when it reaches the next multiple of this number.</param>
 /// <param name="TableNotice">For the lock store, the key of the table's notice. See <see cref="PaxosPeer.TableNotice"/>.</param>
-internal sealed record RegisterKeys(string Notice, string Height, long HeightStep = 1, string? TableNotice = null);
+internal sealed record RegisterGossipKeys(string Notice, string Height, long HeightStep = 1, string? TableNotice = null);

@@ -8,7 +8,7 @@ namespace Gossip.PaxosHost;
 internal static class TableStatusReport
 {
     /// <summary>Creates the status. Must be called on the engine's processing loop (its pump).</summary>
-    public static TableStatus Create(PaxosEngine engine, PaxosSetup setup, RegisterKeys keys, ClusterView view, JoinResult? failedJoin, Instant now)
+    public static TableStatus Create(PaxosEngine engine, PaxosSetup setup, RegisterGossipKeys keys, ClusterView view, JoinResult? failedJoin, Instant now)
     {
         var acceptors = engine.Configuration?.Acceptors ?? [];
         var hasProblem = acceptors.IsEmpty || acceptors.Any(voter => engine.Diagnosis.DiagnoseVoter(voter, now).State != TableVoterState.Serving);
@@ -140,7 +140,7 @@ internal static class TableStatusReport
         return Describe(voter, engine.Peers.GetValueOrDefault(voter.Node), state);
     }
 
-    private static int? KnownVersion(PaxosEngine engine, RegisterKeys keys, ClusterView view)
+    private static int? KnownVersion(PaxosEngine engine, RegisterGossipKeys keys, ClusterView view)
     {
         var known = engine.Known is { State: var state, HistoryId.IsNone: false } ? (int)state.Height : (int?)null;
         foreach (var member in view.Members)

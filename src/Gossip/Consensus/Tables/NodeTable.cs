@@ -21,7 +21,7 @@ internal sealed record NodeTable(RegisterHost Agreement, TableClient Client)
         "table",
         "table",
         static state => ((TableState)state).SizeInBytes,
-        new RegisterKeys("agreement", TableMetadataKeys.Version),
+        new RegisterGossipKeys("agreement", TableMetadataKeys.Version),
         MessageKind.AcceptorRequest,
         static (message, mayHaveHappened) => new TableUnavailableException(message, mayHaveHappened),
         static message => new TableSupersededException(message, remedy: ""), // the message has one

@@ -26,7 +26,7 @@ internal sealed class NodeContext : INodeContext
     {
         var safeLogger = new SafeLogger(logger);
         Hooks = new HookFeed(Views, safeLogger);
-        Logger = new HookLogger(safeLogger, Hooks);
+        Logger = new WarningHookLogger(safeLogger, Hooks);
         Guard = new BackgroundGuard(OnStepFailed, OnLoopFailed, OnCallbackFailed);
         TimeProvider = new GuardedTime(time, Guard);
         ThreadTime = new GuardedTime(threadTime, Guard);

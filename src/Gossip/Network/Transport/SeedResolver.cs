@@ -12,13 +12,13 @@ internal delegate Task<IPAddress[]> HostLookup(string host, CancellationToken ca
 /// Resolves a service name to the targets of its DNS SRV records, in the order in which to try them. It throws <see cref="LookupException"/> if there are
 /// none.
 /// </summary>
-internal delegate Task<IReadOnlyList<ServiceTarget>> ServiceLookup(string name, CancellationToken cancellationToken);
+internal delegate Task<IReadOnlyList<SrvTarget>> ServiceLookup(string name, CancellationToken cancellationToken);
 
 /// <summary>
 /// The target of one SRV record. <paramref name="Addresses"/> has the IP addresses that came with the DNS answer. If it is empty, the host name must be
 /// resolved separately.
 /// </summary>
-internal sealed record ServiceTarget(string Host, ushort Port, IReadOnlyList<IPAddress> Addresses);
+internal sealed record SrvTarget(string Host, ushort Port, IReadOnlyList<IPAddress> Addresses);
 
 /// <summary>The exception for a failed lookup. Its message completes the text "the lookup failed: …".</summary>
 internal sealed class LookupException(string problem, Exception? cause = null) : Exception(problem, cause)
@@ -133,7 +133,7 @@ internal sealed class SeedResolver(HostLookup? hostLookup = null, ServiceLookup?
     }
 
     /// <summary>Resolves one target. A target without an address does not fail the whole lookup, because its node may just be starting or stopping.</summary>
-    private async Task<TargetResult> ResolveTargetAsync(WebAddress? web, ServiceTarget target, CancellationToken cancellationToken)
+    private async Task<TargetResult> ResolveTargetAsync(WebAddress? web, SrvTarget target, CancellationToken cancellationToken)
     {
         if (web is not null)
         {

@@ -53,11 +53,11 @@ public sealed class CompleteSeedsTests
     {
         var barred = Read(new NodeList(), 0, 40, Other);
 
-        Assert.Equal(ListingState.Listed, Read(new NodeList(), 0, 100).ListingState);
-        Assert.Equal(ListingState.Listed, Read(new NodeList(), 0, 34, Other).ListingState);
-        Assert.Equal(ListingState.Withdrawn, Read(new NodeList(), 0, 35, Other).ListingState);
-        Assert.Equal(ListingState.Barred, barred.WithFailure("down").ListingState);
-        Assert.Equal(ListingState.Listed, Read(barred, 41, 41, Self).ListingState);
+        Assert.Equal(PlatformListState.Listed, Read(new NodeList(), 0, 100).PlatformListState);
+        Assert.Equal(PlatformListState.Listed, Read(new NodeList(), 0, 34, Other).PlatformListState);
+        Assert.Equal(PlatformListState.Withdrawn, Read(new NodeList(), 0, 35, Other).PlatformListState);
+        Assert.Equal(PlatformListState.Barred, barred.WithFailure("down").PlatformListState);
+        Assert.Equal(PlatformListState.Listed, Read(barred, 41, 41, Self).PlatformListState);
     }
 
     private static NodeList Read(NodeList list, int from, int to, params NodeEndpoint[] nodes) =>

@@ -122,14 +122,14 @@ public sealed class SeedResolverTests
             (name, _) => name switch
             {
                 "three" => Targets(new("told", 1, [IPAddress.Parse("10.0.0.7"), IPAddress.Parse("2001:db8::7")]), new("pair", 2, []), new("gone", 3, [])),
-                "gone" => Targets(new ServiceTarget("gone", 3, [])),
-                "odd" => Targets(new ServiceTarget("o dd", 3, []), new ServiceTarget("pair", 0, [])),
+                "gone" => Targets(new SrvTarget("gone", 3, [])),
+                "odd" => Targets(new SrvTarget("o dd", 3, []), new SrvTarget("pair", 0, [])),
                 _ => throw new LookupException("the domain says no"),
             });
         return await resolver.ResolveAsync(GossipAddress.Parse(address), TestContext.Current.CancellationToken);
     }
 
-    private static Task<IReadOnlyList<ServiceTarget>> Targets(params ServiceTarget[] targets) => Task.FromResult<IReadOnlyList<ServiceTarget>>(targets);
+    private static Task<IReadOnlyList<SrvTarget>> Targets(params SrvTarget[] targets) => Task.FromResult<IReadOnlyList<SrvTarget>>(targets);
 
     [Fact]
     public async Task Lookup_can_be_cancelled()

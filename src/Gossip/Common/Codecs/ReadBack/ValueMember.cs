@@ -58,14 +58,14 @@ internal sealed class ValueMember
     /// <summary>Whether a public property shows it as a collection.</summary>
     public bool IsShownAsCollection => Info.DeclaringType!.GetProperties(ValueLayout.Declared)
         .Where(static property => property.GetMethod?.IsPublic == true && ValueLayout.IsCollectionType(property.PropertyType))
-        .Any(property => property == Property || FieldAccessors.Returns(property.GetMethod!, Field!));
+        .Any(property => property == Property || GetterAnalysis.Returns(property.GetMethod!, Field!));
 
     public bool IsNonSerialized => SerializerAttributes.Has(Field, "System.NonSerializedAttribute");
 
     public bool IsState => !IsExcluded && !BelongsToProcess(Type);
 
-    /// <inheritdoc cref="FieldAccessors.FillersOf"/>
-    public MethodInfo[] Fillers => field ??= FieldAccessors.FillersOf(Field!, _owner);
+    /// <inheritdoc cref="GetterAnalysis.FillersOf"/>
+    public MethodInfo[] Fillers => field ??= GetterAnalysis.FillersOf(Field!, _owner);
 
     public static bool IsLock(Type type) => type.Namespace == "System.Threading" && type != typeof(CancellationToken);
 
@@ -142,6 +142,6 @@ internal sealed class ValueMember
             return false;
         }
 
-        return FieldAccessors.IsShownOnlyByIgnored(Field, Field.DeclaringType!.GetProperties(ValueLayout.Declared));
+        return GetterAnalysis.IsShownOnlyByIgnored(Field, Field.DeclaringType!.GetProperties(ValueLayout.Declared));
     }
 }

@@ -74,7 +74,7 @@ internal sealed class MessageHostLink
     public static string? SiloNameOf(ClusterMember member)
     {
         ArgumentNullException.ThrowIfNull(member);
-        return SiloNames.Read(member);
+        return SiloNameMetadata.Read(member);
     }
 
     /// <summary>Gets the addresses at the other end of this node's open connections with a member.</summary>
@@ -86,7 +86,7 @@ internal sealed class MessageHostLink
 
     /// <summary>Gossips the name that Orleans has for this node's silo, unless it is blank or longer than 128 bytes.</summary>
     /// <exception cref="GossipException">The node is not running, or its metadata is full.</exception>
-    public Task AnnounceSiloNameAsync(string? name, CancellationToken cancellationToken) => SiloNames.AnnounceAsync(_node, name, cancellationToken);
+    public Task AnnounceSiloNameAsync(string? name, CancellationToken cancellationToken) => SiloNameMetadata.AnnounceAsync(_node, name, cancellationToken);
 
     /// <inheritdoc cref="SiloGateways.AnnounceAsync"/>
     public Task AnnounceGatewayAsync(IPEndPoint gateway, CancellationToken cancellationToken) => SiloGateways.AnnounceAsync(_node, gateway, cancellationToken);

@@ -29,7 +29,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         "store",
         "locks",
         static state => ((CoordinationState)state).Bytes,
-        new RegisterKeys("coordination", "coordination.version", HeightStep, NodeTable.Role.Keys.Notice),
+        new RegisterGossipKeys("coordination", "coordination.version", HeightStep, NodeTable.Role.Keys.Notice),
         MessageKind.CoordinationRequest,
         static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
         static message => new CoordinationUnavailableException(message, mayHaveHappened: false),

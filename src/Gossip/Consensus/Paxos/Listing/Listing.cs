@@ -8,7 +8,7 @@ internal sealed class Listing(PaxosContext context)
 {
     public BootstrapConsent Consent { get; } = new(context);
 
-    public ListingState ListingState => Read().ListingState;
+    public PlatformListState PlatformListState => Read().PlatformListState;
 
     /// <inheritdoc cref="NodeList.Problem"/>
     public string? Problem => Read().Problem;

@@ -38,11 +38,11 @@ internal sealed record NodeList
     public TimeSpan StableFor { get; private init; }
 
     /// <summary>What this node may do. A failed lookup does not change it.</summary>
-    public ListingState ListingState => (ReadAt - OffSince) switch
+    public PlatformListState PlatformListState => (ReadAt - OffSince) switch
     {
-        { } time when time >= BarTime => ListingState.Barred,
-        { } time when time >= WithdrawalTime => ListingState.Withdrawn,
-        _ => ListingState.Listed,
+        { } time when time >= BarTime => PlatformListState.Barred,
+        { } time when time >= WithdrawalTime => PlatformListState.Withdrawn,
+        _ => PlatformListState.Listed,
     };
 
     private TimeSpan ReadAt { get; init; }
@@ -77,7 +77,7 @@ internal sealed record NodeList
 }
 
 /// <summary>Whether a node finds itself on the platform's list, and so may vote and write.</summary>
-internal enum ListingState
+internal enum PlatformListState
 {
     /// <summary>The node is on the list, or has not been missing from it for long.</summary>
     Listed,

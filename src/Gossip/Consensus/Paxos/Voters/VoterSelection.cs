@@ -22,12 +22,12 @@ internal sealed class VoterSelection(PaxosSetup setup)
     /// <summary>Whether the storage of this node failed, so that it does not vote.</summary>
     public bool HasStorageFailed { get; set; }
 
-    public ListingState ListingState { get; set; }
+    public PlatformListState PlatformListState { get; set; }
 
     /// <summary>Whether this node does not vote by intent, and not because of a failure.</summary>
-    public bool HasWithdrawn => IsLeaving || !setup.OffersVote || ListingState == ListingState.Withdrawn;
+    public bool HasWithdrawn => IsLeaving || !setup.OffersVote || PlatformListState == PlatformListState.Withdrawn;
 
-    public bool OffersVote => !HasWithdrawn && !HasStorageFailed && ListingState != ListingState.Barred;
+    public bool OffersVote => !HasWithdrawn && !HasStorageFailed && PlatformListState != PlatformListState.Barred;
 
     /// <summary>Gets the number of voters below which no stop reduces them. Nodes with disks keep their votes unless one of them stays.</summary>
     public int GetMinVoters(Configuration voters, IReadOnlyDictionary<NodeId, PaxosPeer> peers)

@@ -16,7 +16,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
 
     /// <summary>Resolves an SRV name to its targets, in the order in which to try them.</summary>
     /// <exception cref="LookupException">The service does not exist, or no server answered.</exception>
-    public async Task<IReadOnlyList<ServiceTarget>> FindServiceAsync(string name, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<SrvTarget>> FindServiceAsync(string name, CancellationToken cancellationToken)
     {
         var search = new DnsSearch(settings(), time, cancellationToken);
         var records = await search.FindAsync(name, "SRV", static (resolver, full, token) => resolver.ResolveSrvAsync(full, token)).ConfigureAwait(false);
@@ -28,7 +28,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
         }
 
         return ordered.Count > 0
-            ? ordered.ConvertAll(static record => new ServiceTarget(DnsSettings.Normalize(record.Target), record.Port, AddressesOf(record.Addresses)))
+            ? ordered.ConvertAll(static record => new SrvTarget(DnsSettings.Normalize(record.Target), record.Port, AddressesOf(record.Addresses)))
             : throw new LookupException("the SRV record says that the domain does not offer this service") { IsDenial = true };
     }
 

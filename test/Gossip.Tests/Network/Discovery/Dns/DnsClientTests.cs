@@ -221,7 +221,7 @@ public sealed class DnsClientTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => finding.InTime());
     }
 
-    private static string Text(ServiceTarget target) => $"{target.Host}:{target.Port} {string.Join(' ', target.Addresses)}";
+    private static string Text(SrvTarget target) => $"{target.Host}:{target.Port} {string.Join(' ', target.Addresses)}";
 
     private static DnsClient Client(TimeProvider time, params FakeDns[] servers) =>
         new(() => new DnsSettings { Servers = [.. servers.Select(server => server.Endpoint)] }, time, 1);

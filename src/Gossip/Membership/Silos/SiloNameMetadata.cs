@@ -5,7 +5,7 @@ using Gossip.Runtime;
 namespace Gossip.Silos;
 
 /// <summary>Spreads the name that Orleans has for a silo. It is system metadata, so that it takes no room from the application's metadata.</summary>
-internal static class SiloNames
+internal static class SiloNameMetadata
 {
     private const string Key = "silo-name";
 

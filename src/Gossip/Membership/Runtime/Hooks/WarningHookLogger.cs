@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Runtime;
 
 /// <summary>Wraps a node's logger, and also publishes warnings and errors to the node's hooks as <see cref="NodeWarned"/> events.</summary>
-internal sealed class HookLogger(ILogger inner, HookFeed hooks) : ILogger
+internal sealed class WarningHookLogger(ILogger inner, HookFeed hooks) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => inner.BeginScope(state);

@@ -7,7 +7,7 @@ namespace Gossip.Codecs;
 /// <summary>Finds the getters that show or fill a field, by their IL.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A getter that was removed by trimming fills nothing.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "As above.")]
-internal static class FieldAccessors
+internal static class GetterAnalysis
 {
     /// <summary>Whether an ignored property returns a field, and no public property that is not ignored uses it.</summary>
     public static bool IsShownOnlyByIgnored(FieldInfo field, PropertyInfo[] properties)
