@@ -21,6 +21,7 @@ public partial class SiloFileTests
         using Orleans.Clustering.Gossip;
         using Orleans.Concurrency;
         using Orleans.Configuration;
+        using Orleans.Connections.Security;
         using Orleans.Messaging;
         using Orleans.Metadata;
         using Orleans.Placement;

@@ -36,7 +36,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
         var begun = Stopwatch.GetTimestamp();
         await using (var silo = await StoredSilo.StartAsync(_directory))
         {
-            Assert.Equal(stored, (await silo.DescribeAsync()).Where(OutlivesLease));
+            Assert.Equal(stored, (await silo.DescribeAsync(silo.Node.Store.Unrestricted)).Where(OutlivesLease));
             await using (var next = await silo.Node.Locks.AcquireAsync("held", cancellationToken: Token))
             {
                 // The stored lease of 10 s had to run out. A busy machine can only make that take longer.
@@ -48,14 +48,14 @@ public sealed class ReleasedDirectoryTests : IDisposable
             Assert.Equal(8, await silo.Node.Store.Unrestricted.IncrementAsync("counter", 1, Token));
 
             await silo.GrowAsync();
-            grown = await silo.DescribeAsync();
+            grown = await silo.DescribeAsync(silo.Node.Store.Unrestricted);
         }
 
         Assert.Equal((1, 2), (VersionOf(""), VersionOf("coordination")));
         Assert.StartsWith("entry counter ", Assert.Single(stored.Except(grown)), StringComparison.Ordinal);
         Assert.Equal(stored.Length + 120, grown.Length);
         await using var again = await StoredSilo.StartAsync(_directory);
-        Assert.Equal(grown, await again.DescribeAsync());
+        Assert.Equal(grown, await again.DescribeAsync(again.Node.Store.Unrestricted));
     }
 
     [Fact]
@@ -66,7 +66,8 @@ public sealed class ReleasedDirectoryTests : IDisposable
 
         await using var silo = await StoredSilo.StartAsync(_directory);
 
-        Assert.Equal(stored.Select(static line => line.TrimEnd()), (await silo.DescribeAsync()).Select(static line => line.TrimEnd()));
+        Assert.Equal(
+            stored.Select(static line => line.TrimEnd()), (await silo.DescribeAsync(silo.Node.Store.Unrestricted)).Select(static line => line.TrimEnd()));
     }
 
     [Theory]
@@ -164,7 +165,7 @@ public sealed class ReleasedDirectoryTests : IDisposable
         await silo.Node.Store.ImportAsync(backup, Token);
 
         Assert.Equal(["reminder", "state", "entry"], lines[..^1].Select(static line => line.Split(' ')[0]).Distinct());
-        Assert.Equal(lines[..^1], await silo.DescribeAsync(hasVersions: false));
+        Assert.Equal(lines[..^1], await silo.DescribeAsync(silo.Node.Store.Unrestricted, hasVersions: false));
     }
 
     [Theory]

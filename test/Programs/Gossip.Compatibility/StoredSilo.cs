@@ -91,7 +91,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
                 await silo.Node.Store.SetAsync($"filler/{i:00}", Filler(61_000, i)); // more than 99 % of the room
             }
 
-            lines.AddRange(await silo.DescribeAsync());
+            lines.AddRange(await silo.DescribeAsync(silo.Node.Store));
             await silo.Node.Store.SetAsync(Expiring, "soon", new SetOptions { TimeToLive = TimeSpan.FromSeconds(2) });
             lines.AddRange(Pack(directory, "coordination")); // as a crash leaves it, while the lock is held
         }
@@ -112,7 +112,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
                 await silo.Cache.SetAsync($"{i}", new byte[60_000]);
             }
 
-            lines = await silo.DescribeAsync();
+            lines = await silo.DescribeAsync(silo.Node.Store);
         }
 
         return [.. lines, .. Pack(directory, "coordination"), .. Pack(directory, "")];
@@ -125,12 +125,12 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         await silo.FillAsync();
         using var backup = new MemoryStream();
         await silo.Node.Store.ExportAsync(backup);
-        return [.. await silo.DescribeAsync(hasVersions: false), $"backup {Convert.ToBase64String(backup.ToArray())}"];
+        return [.. await silo.DescribeAsync(silo.Node.Store, hasVersions: false), $"backup {Convert.ToBase64String(backup.ToArray())}"];
     }
 
     /// <summary>Lists the reminders, the states of grains, the locks, and all entries but <see cref="Expiring"/>.</summary>
     /// <param name="hasVersions">Whether the lines have versions and etags, which an import assigns anew.</param>
-    public async Task<string[]> DescribeAsync(bool hasVersions = true)
+    public async Task<string[]> DescribeAsync(GossipStore store, bool hasVersions = true)
     {
         List<string> lines = [.. (await Reminders.ReadRows(0, 0)).Reminders
             .Select(row => Line($"reminder {row.GrainId} {row.ReminderName} {row.StartAt:O} {row.Period} {Version(row.ETag)}")).Order(StringComparer.Ordinal)];
@@ -142,7 +142,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
         }
 
         lines.AddRange((await Node.Locks.ListAsync()).Select(static holder => Line($"lock {holder.Name} {holder.Token}")));
-        lines.AddRange((await Node.Store.ListAsync()).Where(static entry => entry.Key != Expiring).Select(entry =>
+        lines.AddRange((await store.ListAsync()).Where(static entry => entry.Key != Expiring).Select(entry =>
             Line($"entry {entry.Key} {Version(entry.Version)} {entry.Value.Kind} {HashOf(entry.Value)}")));
         return [.. lines];
 

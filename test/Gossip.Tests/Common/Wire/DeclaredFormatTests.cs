@@ -18,7 +18,7 @@ public class DeclaredFormatTests
     [InlineData("ProposalAnswer", "3d7e122a7681", "a1ff7107cd94")]
     [InlineData("TurnMessage", "9b376aee2e07", "e153133607ae")]
     [InlineData("ReplicaIdentity", "0f97daa97f66", "5d7f218e260d")]
-    [InlineData("PaxosAnnouncement", "cb606bc1705b", "e2fa9d822349")]
+    [InlineData("PaxosAnnouncement", "4ff84bfb57c9", "90c037eb4858")] // without its field 12
     [InlineData("Batch", "6d8a03ca83d1", "34acdfcf7719")]
     [InlineData("RegisterValue", "6ba6c35d03d2", "af65bd78febd")]
     [InlineData("TableState", "1d6c2389dd16", "4846355fd909")]
@@ -56,7 +56,7 @@ public class DeclaredFormatTests
     [InlineData("StreamFrame", "277cda8f079e")]
     [InlineData("StreamOpen", "22183affb101")]
     [InlineData("Envelope", "3f39679da6dc")]
-    [InlineData("Answer", "d355f54fa4e7")]
+    [InlineData("Answer", "0d3465a00ccd")] // with its field 17
     [InlineData("KeyRequest", "73b3f574c8f4")]
     [InlineData("Publication", "16d69ba5f7e4")]
     [InlineData("ShortEnvelope", "6958cb7d0597")]

@@ -98,6 +98,8 @@ public class WireDocumentTests
         };
         return
         [
+            ("Answer", WireEncoding.Encode(Answer.Refused(Refusal.Stopping), static (ref writer, answer) =>
+                AnswerFields.Write(ref writer, AnswerFields.Of(MessageKind.Reply, default, answer, count: 1)))),
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", WireEncoding.Encode<AcceptorRecord[]>([random.Record()], RecordFormat.WriteRecords)),
             ("PaxosAnnouncement",

@@ -151,12 +151,12 @@ internal sealed class BootstrapVote
         var slots = _assignment is null
             ? null
             : new BootstrapPresence(List!, _firstListId, _assignment.Present.Count, RequiredCount, _assignment.MissingDescription)
-        {
-            IsAgreed = _isListAgreed,
-            EnoughFor = _enough.At(now),
-            Rank = _assignment.Rank,
-            Surplus = _assignment.SurplusNode,
-        };
+            {
+                IsAgreed = _isListAgreed,
+                EnoughFor = _enough.At(now),
+                Rank = _assignment.Rank,
+                Surplus = _assignment.SurplusNode,
+            };
         return new BootstrapInput(_setup, _parent, peers, slots) { KnownBootstrapNodes = PreferredVoters };
     }
 }
