@@ -42,6 +42,7 @@ internal sealed class NatsCluster(Process[] servers, DirectoryInfo home, string 
     {
         options.StreamName = "bench";
         options.NumReplicas = Replicas;
+        options.BatchSize = 20_000; // also the limit for unacknowledged events, and Orleans acknowledges seconds late
         options.NatsClientOptions = NatsOpts.Default with { Url = url };
     }
 
