@@ -129,6 +129,7 @@ internal sealed class StoredSilo(IHost host) : IAsyncDisposable
     }
 
     /// <summary>Lists the reminders, the states of grains, the locks, and all entries but <see cref="Expiring"/>.</summary>
+    /// <param name="store">The store to list. From 0.15 on, the public one leaves out the entries of the library.</param>
     /// <param name="hasVersions">Whether the lines have versions and etags, which an import assigns anew.</param>
     public async Task<string[]> DescribeAsync(GossipStore store, bool hasVersions = true)
     {
