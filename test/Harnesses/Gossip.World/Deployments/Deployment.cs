@@ -109,13 +109,14 @@ internal sealed class Deployment
     public NodeProcess StartSite() => StartUnlisted(disk: null, votes: false);
 
     /// <summary>Starts a member that creates no table, and is on no list.</summary>
-    public NodeProcess StartUnlisted(SimulatedDisk? disk, bool votes)
+    public NodeProcess StartUnlisted(SimulatedDisk? disk, bool votes, TimeSpan? leaseTime = null)
     {
         var machine = ++_lastMachine;
         var process = new NodeProcess(World, machine, disk, options =>
         {
             Configure(options, machine, isClient: false);
             options.Table = new TableOptions { Votes = votes, Founding = TableFounding.Never, AcceptLoss = AcceptsLoss };
+            options.Table.LeaseTime = leaseTime ?? options.Table.LeaseTime;
         });
         Messages.AddHandlers(process);
         return process;

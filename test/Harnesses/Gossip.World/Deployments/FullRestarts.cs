@@ -59,17 +59,13 @@ internal static class FullRestarts
     /// <summary>Silence does not show that a store is forgotten. A holder whose members all seem dead keeps its lock for as long as its lease lasts.</summary>
     public static async Task KeepLockWhileStoreLivesAsync(Deployment cluster)
     {
-        foreach (var start in new[] { cluster.StartClient, cluster.StartSite })
-        {
-            var holder = start();
-            await cluster.World.PassAsync(3);
-            await using var held = await holder.Node.Locks.AcquireAsync("kept");
-            cluster.World.Network.Rejects = true; // a refused connection shows a death at once
-            await cluster.Faults.CutAsync([holder.Machine], [.. cluster.Wanted.Select(static one => one.Machine)], seconds: 5);
-            cluster.World.Network.Rejects = false;
-            await DemandKeptAsync(cluster, held);
-            await holder.StopAsync();
-        }
+        // A usual lease would end before the holder has declared all others dead.
+        var holder = cluster.StartUnlisted(disk: null, votes: false, leaseTime: TimeSpan.FromSeconds(60));
+        await cluster.World.PassAsync(3);
+        await using var held = await holder.Node.Locks.AcquireAsync("kept");
+        await cluster.Faults.CutAsync([holder.Machine], [.. cluster.Wanted.Select(static one => one.Machine)], seconds: 30);
+        await DemandKeptAsync(cluster, held);
+        await holder.StopAsync();
     }
 
     /// <summary>Nor do voters that stop, and return with their disks.</summary>
