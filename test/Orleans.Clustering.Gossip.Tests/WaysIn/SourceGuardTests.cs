@@ -92,14 +92,19 @@ public sealed class SourceGuardTests
     private static async Task<bool> IsAdmittedAsync(Func<Socket> open, IPEndPoint port)
     {
         using var socket = open();
-        await socket.ConnectAsync(port, Token);
         try
         {
+            await socket.ConnectAsync(port, Token);
             return await socket.ReceiveAsync(new byte[1], Token).AsTask().WaitAsync(TimeSpan.FromSeconds(3), Token) > 0;
         }
-        catch (Exception e) when (e is TimeoutException or SocketException)
+        catch (TimeoutException)
         {
-            return e is TimeoutException;
+            return true;
+        }
+        catch (SocketException e) when (e.SocketErrorCode != SocketError.ConnectionRefused)
+        {
+            // The port's reset can arrive before the connect has returned.
+            return false;
         }
     }
 }
