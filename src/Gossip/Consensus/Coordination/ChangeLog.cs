@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Gossip.Coordination;
@@ -18,10 +19,10 @@ internal sealed class ChangeLog
     /// <summary>The maximum size of the log in a state that is encoded whole, which must fit in one frame.</summary>
     public const int MaxEncodedBytes = 256 * 1024;
 
-    private readonly ImmutableList<StoredChange> _changes;
+    private readonly ImmutableArray<StoredChange> _changes;
     private readonly DroppedChanges? _dropped;
 
-    public ChangeLog(long startVersion, ImmutableList<StoredChange> changes, int bytes, DroppedChanges? dropped = null, long turnover = 0)
+    public ChangeLog(long startVersion, ImmutableArray<StoredChange> changes, int bytes, DroppedChanges? dropped = null, long turnover = 0)
     {
         StartVersion = startVersion;
         _changes = changes;
@@ -40,9 +41,9 @@ internal sealed class ChangeLog
     /// <summary>The size of all changes and of the values that they replaced, since this process loaded the log. It is not encoded.</summary>
     public long Turnover { get; }
 
-    public ImmutableList<StoredChange> All => Added.IsEmpty ? _changes : Without(0, ListAdded());
+    public ImmutableArray<StoredChange> All => Added.IsEmpty ? _changes : Without(0, ListAdded());
 
-    /// <summary>The changes since the last <see cref="Trim"/>, which moves those of a whole batch into the list in one step.</summary>
+    /// <summary>The changes since the last <see cref="Trim"/>, which moves those of a whole batch into the array in one step.</summary>
     private ImmutableStack<StoredChange> Added { get; init; } = [];
 
     /// <summary>The changes before <see cref="StartVersion"/>, if the log begins there only because the version has jumped. It is not encoded.</summary>
@@ -153,7 +154,7 @@ internal sealed class ChangeLog
     /// <summary>Finds how many of the oldest changes must go, and the start and the size of the rest.</summary>
     private (int Count, long StartVersion, int Bytes) FindCut(StoredChange[] added, int maxBytes, StoreEntries store)
     {
-        var total = _changes.Count + added.Length;
+        var total = _changes.Length + added.Length;
         var count = 0;
         var startVersion = StartVersion;
         var bytes = Bytes;
@@ -186,15 +187,19 @@ internal sealed class ChangeLog
         return added;
     }
 
-    private StoredChange At(int index, StoredChange[] added) => index < _changes.Count ? _changes[index] : added[index - _changes.Count];
+    private StoredChange At(int index, StoredChange[] added) => index < _changes.Length ? _changes[index] : added[index - _changes.Length];
 
-    private ImmutableList<StoredChange> Without(int oldest, StoredChange[] added) => _changes.AddRange(added).RemoveRange(0, oldest);
+    private ImmutableArray<StoredChange> Without(int oldest, StoredChange[] added)
+    {
+        var oldestKept = Math.Min(oldest, _changes.Length);
+        return ImmutableCollectionsMarshal.AsImmutableArray<StoredChange>([.. _changes.AsSpan()[oldestKept..], .. added.AsSpan(oldest - oldestKept)]);
+    }
 
     private IEnumerable<StoredChange> After(long version)
     {
         var all = All;
         var low = 0;
-        var high = all.Count;
+        var high = all.Length;
         while (low < high)
         {
             var middle = (low + high) >>> 1;
@@ -208,6 +213,6 @@ internal sealed class ChangeLog
             }
         }
 
-        return Enumerable.Range(low, all.Count - low).Select(index => all[index]);
+        return Enumerable.Range(low, all.Length - low).Select(index => all[index]);
     }
 }

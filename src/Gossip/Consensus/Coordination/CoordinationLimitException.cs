@@ -33,8 +33,7 @@ public sealed class CoordinationLimitException : GossipException
         new($"{subject} has more than {limit} bytes, which is the limit. {remedy}") { Size = limit + 1, Limit = limit };
 
     /// <summary>Whether a text that is not empty can be the name of a lock or the key of an entry.</summary>
-    internal static bool IsValidName(string name) =>
-        Encoding.UTF8.GetByteCount(name) <= CoordinationLimits.MaxNameBytes && !name.EnumerateRunes().Contains(Rune.ReplacementChar);
+    internal static bool IsValidName(string name) => Encoding.UTF8.GetByteCount(name) <= CoordinationLimits.MaxNameBytes && IsValidUnicode(name);
 
     /// <summary>Checks the name of a lock or the key of an entry.</summary>
     internal static string ValidateName(string name, string subject)
@@ -50,4 +49,6 @@ public sealed class CoordinationLimitException : GossipException
             ? new CoordinationLimitException($"The number of UTF-8 bytes in {subject}", size, CoordinationLimits.MaxNameBytes, "Use shorter text.")
             : new ArgumentException($"The text is not valid Unicode or contains U+FFFD, so it cannot be used as {subject}. Use different text.", nameof(name));
     }
+
+    private static bool IsValidUnicode(string name) => Ascii.IsValid(name) || !name.EnumerateRunes().Contains(Rune.ReplacementChar);
 }

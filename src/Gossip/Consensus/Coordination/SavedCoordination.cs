@@ -119,7 +119,7 @@ internal readonly partial record struct SavedCoordination(
             return null;
         }
 
-        var log = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = store.Find(item.Change.Key) } : item.Change).ToImmutableList();
+        var log = Changes.Select(item => item.IsCurrent ? item.Change with { Entry = store.Find(item.Change.Key) } : item.Change).ToImmutableArray();
         return store with
         {
             Log = new ChangeLog(LogStart, log, log.Sum(ChangeLog.SizeOf) + Changes.Sum(static item => item.Change.Entry?.Value.Length ?? 0)),

@@ -47,20 +47,31 @@ internal sealed class RegisterMetrics
         RegisterHost host, bool isChange, Action<PaxosEngine, Instant, Ticket> begin, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var stopwatch = ValueStopwatch.StartNew(_node.TimeProvider);
-        var tags = new TagList { _node.Meter.NodeTag, TagOf(host), { "gossip.operation", isChange ? "change" : "read" } };
+        Exception? error = null;
         try
         {
             return await host.Calls.CallAsync(isChange, begin, timeout, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            tags.Add("error.type", e.GetType().FullName);
+            error = e;
             throw;
         }
         finally
         {
-            _operations.Record(stopwatch.Elapsed.TotalSeconds, tags);
+            Record(host, isChange, stopwatch.Elapsed, error);
         }
+    }
+
+    private void Record(RegisterHost host, bool isChange, TimeSpan duration, Exception? error)
+    {
+        var tags = new TagList { _node.Meter.NodeTag, TagOf(host), { "gossip.operation", isChange ? "change" : "read" } };
+        if (error is not null)
+        {
+            tags.Add("error.type", error.GetType().FullName);
+        }
+
+        _operations.Record(duration.TotalSeconds, tags);
     }
 
     private static Tag TagOf(RegisterHost host) => new("gossip.register", host.Role.MetricLabel);

@@ -35,7 +35,11 @@ internal sealed class PooledTextWriter() : TextWriter(CultureInfo.InvariantCultu
 
     public byte[] ToUtf8() => Encoding.UTF8.GetBytes(_text, 0, _length);
 
-    public override void Write(char value) => Write(new ReadOnlySpan<char>(in value));
+    public override void Write(char value)
+    {
+        EnsureRoom(1);
+        _text[_length++] = value;
+    }
 
     public override void Write(string? value) => Write(value.AsSpan());
 
@@ -43,14 +47,7 @@ internal sealed class PooledTextWriter() : TextWriter(CultureInfo.InvariantCultu
 
     public override void Write(ReadOnlySpan<char> buffer)
     {
-        if (_length + buffer.Length > _text.Length)
-        {
-            var larger = CharPool.Shared.Rent(2 * (_length + buffer.Length));
-            _text.AsSpan(0, _length).CopyTo(larger);
-            CharPool.Shared.Return(_text);
-            _text = larger;
-        }
-
+        EnsureRoom(buffer.Length);
         buffer.CopyTo(_text.AsSpan(_length));
         _length += buffer.Length;
     }
@@ -59,6 +56,22 @@ internal sealed class PooledTextWriter() : TextWriter(CultureInfo.InvariantCultu
     {
         CharPool.Shared.Return(Interlocked.Exchange(ref _text, []));
         base.Dispose(disposing);
+    }
+
+    private void EnsureRoom(int count)
+    {
+        if (_length + count > _text.Length)
+        {
+            Grow(2 * (_length + count));
+        }
+    }
+
+    private void Grow(int size)
+    {
+        var larger = CharPool.Shared.Rent(size);
+        _text.AsSpan(0, _length).CopyTo(larger);
+        CharPool.Shared.Return(_text);
+        _text = larger;
     }
 }
 

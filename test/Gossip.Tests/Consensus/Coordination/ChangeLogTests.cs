@@ -38,7 +38,7 @@ public sealed class ChangeLogTests
 
         // Tiny values have reached the limit of the count, and bulky ones that of the size.
         var log = stepped.Store.Log;
-        Assert.Equal(maxValue == Tiny, log.All.Count > ChangeLog.MaxCount - MaxEdits);
+        Assert.Equal(maxValue == Tiny, log.All.Length > ChangeLog.MaxCount - MaxEdits);
         Assert.Equal(maxValue == Bulky, log.Bytes > ChangeLog.MaxBytes - (2 * MaxEdits * Bulky));
     }
 
@@ -60,7 +60,7 @@ public sealed class ChangeLogTests
         var (one, other) = (expected.Store.Log, actual.Store.Log);
         Assert.Equal((one.StartVersion, one.Bytes, one.Turnover), (other.StartVersion, other.Bytes, other.Turnover));
         Assert.Equal(one.All.Select(Describe), other.All.Select(Describe));
-        Assert.InRange(other.All.Count, 0, ChangeLog.MaxCount);
+        Assert.InRange(other.All.Length, 0, ChangeLog.MaxCount);
         Assert.InRange(other.Bytes, 0, ChangeLog.MaxBytes);
         Assert.Equal(Encode(expected).Select(Hash), Encode(actual).Select(Hash));
     }

@@ -52,15 +52,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
             return new CoordinationResult(CoordinationOutcome.Unsupported, 0);
         }
 
-        if (write is WriteStore edits)
-        {
-            Watches.OnWritten(edits.Edits.Select(static edit => edit.Key), result.Version);
-        }
-        else if (write is AppendToQueues append)
-        {
-            Watches.OnWritten(append.Values.Select(static value => value.Queue), result.Version);
-        }
-
+        Watches.OnWritten(write, result.Version);
         return result;
     }
 

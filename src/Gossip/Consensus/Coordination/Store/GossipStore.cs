@@ -206,9 +206,12 @@ public sealed class GossipStore : IGossipStore
             ThrowIfReserved(edit.Key);
         }
 
-        foreach (var condition in write.Conditions.Where(static condition => condition.Kind != StoreConditionKind.Held))
+        foreach (var condition in write.Conditions)
         {
-            ThrowIfReserved(condition.Key);
+            if (condition.Kind != StoreConditionKind.Held)
+            {
+                ThrowIfReserved(condition.Key);
+            }
         }
 
         return WriteAsync(transaction, write, cancellationToken);

@@ -86,10 +86,10 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
     }
 
     /// <summary>Lets this node's watches see its own write without waiting for a notification. Thread-safe.</summary>
-    public void OnWritten(IEnumerable<string> keys, long version)
+    public void OnWritten(CoordinationChange write, long version)
     {
         var prefixes = _watches.Names.Prefixes;
-        if (!prefixes.IsEmpty && keys.Any(key => prefixes.PrefixesOf(key).Any()))
+        if (!prefixes.IsEmpty && KeysOf(write).Any(key => prefixes.PrefixesOf(key).Any()))
         {
             versions.Advance(version);
         }
@@ -106,6 +106,13 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
 
         Announcer.Announce();
     }
+
+    private static IEnumerable<string> KeysOf(CoordinationChange write) => write switch
+    {
+        WriteStore store => store.Edits.Select(static edit => edit.Key),
+        AppendToQueues append => append.Values.Select(static value => value.Queue),
+        _ => [],
+    };
 
     private async ValueTask<Dispatched> DispatchAsync(Dispatched done, long latest)
     {

@@ -10,8 +10,8 @@ namespace Gossip.Paxos;
 internal sealed class BatchEvaluator(RegisterValue start)
 {
     private readonly ImmutableArray<Change>.Builder _appliedChanges = ImmutableArray.CreateBuilder<Change>();
+    private readonly SessionsBuilder _sessions = new(start.Sessions);
     private IRegisterState _state = start.State;
-    private Sessions _sessions = start.Sessions;
     private Sessions? _inherited;
     private long _inheritedForgotten;
     private ReadOnlyMemory<byte> _maintenanceChange;
@@ -88,14 +88,13 @@ internal sealed class BatchEvaluator(RegisterValue start)
         }
 
         // Only a change that stores a result needs capacity. So the renewal of a lease succeeds even if its session is full.
-        if (known == KnownResult.TooMany || !_sessions.TryAddResult(change, result, out var sessions))
+        if (known == KnownResult.TooMany || !_sessions.TryAddResult(change, result))
         {
             result = default;
             return ChangeOutcome.TooMany;
         }
 
         _state = after;
-        _sessions = sessions;
         _appliedChanges.Add(change);
         return ChangeOutcome.Applied;
     }
@@ -114,14 +113,7 @@ internal sealed class BatchEvaluator(RegisterValue start)
             Forgotten = Math.Max(forgotten, _inheritedForgotten),
             Seal = seal,
         };
-        if (batch.IsIdentity)
-        {
-            return (Batch.Identity, start);
-        }
-
-        _sessions = _inherited ?? _sessions;
-        RemoveSessions(expired);
-        return (batch, Value(batch));
+        return batch.IsIdentity ? (Batch.Identity, start) : (batch, Value(batch));
     }
 
     /// <summary>Replays a proposer's batch. Returns false if the batch was created for a different value.</summary>
@@ -153,8 +145,6 @@ internal sealed class BatchEvaluator(RegisterValue start)
             }
         }
 
-        _sessions = batch.Inherited ?? _sessions;
-        RemoveSessions(batch.Expired);
         return true;
     }
 
@@ -165,7 +155,7 @@ internal sealed class BatchEvaluator(RegisterValue start)
         Configuration = start.Configuration,
         NextConfiguration = batch.Seal.IsEmpty ? null : Configuration.Of(start.Configuration.Epoch + 1, batch.Seal),
         Position = start.Position.After(batch),
-        Sessions = _sessions,
+        Sessions = SessionsAfter(batch),
 
         // A batch in an older log does not say when its expired sessions were last used.
         Forgotten = Math.Max(start.Forgotten, batch.Forgotten == 0 && !batch.Expired.IsEmpty ? start.Serial : batch.Forgotten),
@@ -173,12 +163,15 @@ internal sealed class BatchEvaluator(RegisterValue start)
         Unknown = start.Unknown,
     };
 
-    private void RemoveSessions(ImmutableArray<NodeInstance> expired)
+    private Sessions SessionsAfter(Batch batch)
     {
-        foreach (var session in expired)
+        var sessions = batch.Inherited ?? _sessions.Build();
+        foreach (var expired in batch.Expired)
         {
-            _sessions = _sessions.Remove(session);
+            sessions = sessions.Remove(expired);
         }
+
+        return sessions;
     }
 }
 

@@ -70,130 +70,62 @@ internal sealed class Sessions
 
     public bool Contains(NodeInstance session) => _sessions.ContainsKey(session);
 
-    /// <summary>Looks up a change, and gets its result if it has already been applied.</summary>
-    public KnownResult FindResult(Change change, out ReadOnlyMemory<byte> result)
-    {
-        result = default;
-        if (change.Id.Sequence < change.FirstOutstanding)
-        {
-            return KnownResult.Stale;
-        }
-
-        if (!_sessions.TryGetValue(change.Id.Session, out var session))
-        {
-            return KnownResult.None;
-        }
-
-        if (change.Id.Sequence < session.FirstOutstanding)
-        {
-            return KnownResult.Stale;
-        }
-
-        if (session.Results.TryGetValue(change.Id.Sequence, out result))
-        {
-            return KnownResult.Found;
-        }
-
-        var firstOutstanding = Math.Max(session.FirstOutstanding, change.FirstOutstanding);
-        return change.Id.Sequence >= firstOutstanding + MaxOutstanding ? KnownResult.TooMany : KnownResult.None;
-    }
-
-    /// <summary>
-    /// Stores a result, and removes the results that the client has stopped waiting for. Returns false if there is no room, in which case the change must not
-    /// be applied.
-    /// </summary>
-    public bool TryAddResult(Change change, ReadOnlyMemory<byte> result, out Sessions after)
-    {
-        var next = _sessions.GetValueOrDefault(change.Id.Session, Session.Empty).Add(change, result);
-        after = With(change.Id.Session, next);
-        return next.Bytes <= MaxSessionBytes && (after.Bytes <= MaxBytes || after.Bytes <= Bytes);
-    }
+    public Session? Find(NodeInstance id) => _sessions.GetValueOrDefault(id);
 
     public Sessions Remove(NodeInstance session) => new(_sessions.Remove(session), Bytes - BytesOf(session));
 
     /// <summary>Replaces a session.</summary>
     public Sessions With(NodeInstance id, Session session) => new(_sessions.SetItem(id, session), Bytes - BytesOf(id) + session.Bytes);
 
-    private int BytesOf(NodeInstance session) => _sessions.TryGetValue(session, out var known) ? known.Bytes : 0;
+    private int BytesOf(NodeInstance session) => Find(session)?.Bytes ?? 0;
 }
 
 /// <summary>The results of one client.</summary>
 /// <param name="FirstOutstanding">The lowest sequence number that the client may still request.</param>
-/// <param name="Results">The results by sequence number.</param>
+/// <param name="Results">The results, in the order of their sequence numbers.</param>
 /// <param name="Unknown">Encoded fields from newer library versions, which are preserved unchanged.</param>
 [WireMessage(KeepsUnknown = true), KeyField(1, typeof(NodeInstance), Name = "Client")]
 internal sealed partial record Session(
     [Field(2)] ulong FirstOutstanding,
-    [Field(3, Schema = nameof(SessionResult))] ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>> Results,
+    [Field(3)] ImmutableArray<SessionResult> Results,
     ReadOnlyMemory<byte> Unknown = default)
 {
     /// <summary>The size of a session's identity and its first sequence number, in bytes.</summary>
     private const int Overhead = 44;
 
-    /// <summary>The encoding overhead of each result, in bytes.</summary>
-    private const int ResultOverhead = 10;
+    public static Session Empty { get; } = new(0, []);
 
-    public static Session Empty { get; } = new(0, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Empty);
+    public int Bytes { get; } = Overhead + Unknown.Length + SessionResult.SizeOf(Results.AsSpan());
 
-    public int Bytes { get; private init; } = Overhead + Unknown.Length + Results.Values.Sum(static result => result.Length + ResultOverhead);
-
-    /// <summary>Adds the result of a change that has none yet, and removes the results that the client has stopped waiting for.</summary>
-    public Session Add(Change change, ReadOnlyMemory<byte> result)
+    private bool IsWellFormed()
     {
-        var first = Math.Max(FirstOutstanding, change.FirstOutstanding);
-        var results = Results;
-        var bytes = Bytes;
-        if (first > FirstOutstanding)
+        for (var i = 1; i < Results.Length; i++)
         {
-            List<ulong> ended = [];
-            foreach (var (sequence, old) in Results)
+            if (Results[i - 1].Sequence >= Results[i].Sequence)
             {
-                if (sequence >= first)
-                {
-                    break;
-                }
-
-                ended.Add(sequence);
-                bytes -= old.Length + ResultOverhead;
+                return false;
             }
-
-            results = ended.Count == Results.Count ? Empty.Results : Results.RemoveRange(ended);
         }
 
-        return this with { FirstOutstanding = first, Results = results.Add(change.Id.Sequence, result), Bytes = bytes + result.Length + ResultOverhead };
-    }
-
-    private static bool TryReadResults(ReadOnlySpan<byte> bytes, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>>.Builder results)
-    {
-        var good = SessionResult.TryRead(bytes, out var item);
-        results[item.Sequence] = item.Result;
-        return good;
-    }
-
-    private static void WriteResults(ref WireWriter writer, int field, ImmutableSortedDictionary<ulong, ReadOnlyMemory<byte>> results)
-    {
-        foreach (var (sequence, result) in results)
-        {
-            SessionResult.Write(ref writer, field, new SessionResult(sequence, result));
-        }
+        return true;
     }
 }
 
 /// <summary>An entry of the results of a session.</summary>
 [WireMessage]
-internal readonly partial record struct SessionResult([Field(1)] ulong Sequence, [Field(2)] ReadOnlyMemory<byte> Result);
-
-internal enum KnownResult
+internal readonly partial record struct SessionResult([Field(1)] ulong Sequence, [Field(2)] ReadOnlyMemory<byte> Result)
 {
-    /// <summary>No result is stored for the change.</summary>
-    None,
+    /// <summary>The encoding overhead of each result, in bytes.</summary>
+    private const int Overhead = 10;
 
-    /// <summary>The change has been applied, and its result is stored.</summary>
-    Found,
+    public static int SizeOf(params ReadOnlySpan<SessionResult> results)
+    {
+        var bytes = 0;
+        foreach (var each in results)
+        {
+            bytes += Overhead + each.Result.Length;
+        }
 
-    /// <summary>The client has abandoned the change, so it must not be applied.</summary>
-    Stale,
-
-    /// <summary>The client has too many outstanding changes.</summary>
-    TooMany,
+        return bytes;
+    }
 }

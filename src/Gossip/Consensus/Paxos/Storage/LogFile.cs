@@ -9,11 +9,16 @@ namespace Gossip.Paxos;
 /// <param name="sequence">The sequence number of the next frame.</param>
 internal sealed class LogFile(StorageDirectory directory, SafeFileHandle handle, StoredFile file, long sequence) : IDisposable
 {
+    private const int MinReserve = 64 * 1024;
+
+    /// <summary>The reserve should last for this many frames, so that few flushes extend the file.</summary>
+    private const int ReservedFrames = 16;
+
     /// <summary>
     /// Zeros that extend the log beyond its last frame, so that the next frames do not change the size of the file. On ext4, that saves a third to a half of
     /// the time of a flush. Recovery removes the zeros, as it would remove an incomplete frame.
     /// </summary>
-    private static readonly byte[] Reserve = new byte[64 * 1024];
+    private static readonly byte[] Reserve = new byte[256 * 1024];
 
     private readonly byte[] _header = new byte[LogFrame.HeaderSize];
     private readonly StoredFile _file = file;
@@ -31,10 +36,12 @@ internal sealed class LogFile(StorageDirectory directory, SafeFileHandle handle,
     public void Append(ReadOnlyMemory<byte> payload, bool preallocates = false)
     {
         var end = Bytes + LogFrame.HeaderSize + payload.Length;
-        if (preallocates && end > _fileBytes)
+        var isWorthZeros = preallocates && payload.Length <= MinReserve;
+        if (isWorthZeros && end > _fileBytes)
         {
-            RandomAccess.Write(handle, Reserve, end);
-            _fileBytes = end + Reserve.Length;
+            var reserved = Math.Clamp(ReservedFrames * payload.Length, MinReserve, Reserve.Length);
+            RandomAccess.Write(handle, Reserve.AsSpan(0, reserved), end);
+            _fileBytes = end + reserved;
         }
 
         LogFrame.WriteHeader(_header, Sequence, payload.Span);

@@ -195,25 +195,29 @@ internal sealed class StateTransfer
 
         if (now >= _cleanUpAt)
         {
-            if (staged is not null && now >= _staged.Until)
-            {
-                _context.Acceptor.DropStaged();
-            }
-
-            _votes.Expire(now);
-            _recent.Expire(now);
-            _receiver.Fetched.Expire(now);
-            foreach (var (node, _) in _senders.Where(sender => sender.Value.Until <= now))
-            {
-                _senders.Remove(node);
-            }
-
+            Expire(now);
             _cleanUpAt = Instant.Never;
         }
 
         if (_cleanUpAt == Instant.Never && HasStatesToExpire())
         {
             _cleanUpAt = now + _timing.StallTimeout;
+        }
+    }
+
+    private void Expire(Instant now)
+    {
+        if (_staged.Value is not null && now >= _staged.Until)
+        {
+            _context.Acceptor.DropStaged();
+        }
+
+        _votes.Expire(now);
+        _recent.Expire(now);
+        _receiver.Fetched.Expire(now);
+        foreach (var (node, _) in _senders.Where(sender => sender.Value.Until <= now))
+        {
+            _senders.Remove(node);
         }
     }
 

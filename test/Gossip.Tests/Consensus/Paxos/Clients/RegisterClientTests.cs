@@ -115,7 +115,7 @@ public sealed class RegisterClientTests
 
         _client.Change(_now, new Ticket(9999), "urgent"u8.ToArray(), Deadline, isUrgent: true);
 
-        Assert.Equal(KnownResult.None, Sessions.None.With(Self, Session.Empty).FindResult(TakeOne().Proposal.Change, out _));
+        Assert.Equal(KnownResult.None, new SessionsBuilder(Sessions.None.With(Self, Session.Empty)).FindResult(TakeOne().Proposal.Change, out _));
     }
 
     [Fact]

@@ -178,8 +178,9 @@ public sealed class PaxosFormatTests
 
     internal static Sessions SessionsWith(Change change, byte[] result, Sessions? before = null)
     {
-        Assert.True((before ?? Sessions.None).TryAddResult(change, result, out var after));
-        return after;
+        var sessions = new SessionsBuilder(before ?? Sessions.None);
+        Assert.True(sessions.TryAddResult(change, result));
+        return sessions.Build();
     }
 
     /// <summary>The first batch of a successor.</summary>

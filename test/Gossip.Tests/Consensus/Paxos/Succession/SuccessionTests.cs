@@ -277,7 +277,7 @@ public sealed class SuccessionTests
 
         Assert.True(Batch.TryRead(batch.Encoded.Span, out var read));
         Assert.Equal(value.Position, start.Apply(read)!.Position);
-        Assert.Equal(KnownResult.Found, start.Apply(read)!.Sessions.FindResult(change, out var result));
+        Assert.Equal(KnownResult.Found, new SessionsBuilder(start.Apply(read)!.Sessions).FindResult(change, out var result));
         Assert.Equal("kept"u8.ToArray(), result.ToArray());
         Assert.Equal(5 + TableState.SuccessorJump, start.Apply(read)!.State.Height);
     }
