@@ -65,7 +65,11 @@ internal sealed class OrleansMessageHost(RequestContextHeader contextHeader, Cal
             ? FilterStreamAsync(handler, context, cancellationToken)
             : filters.RunAsync(handler, message, context, cancellationToken);
 
-    public bool FiltersSend => outgoing.AreNeeded;
+    public bool HasOutgoingFilters => outgoing.Exist;
+
+    public bool NamesSender => outgoing.NamesSender;
+
+    public void EnterSender() => outgoing.EnterSender();
 
     public ValueTask<object?> SendFilteredAsync(FilteredSend send) => outgoing.RunAsync(send);
 

@@ -149,7 +149,7 @@ public sealed class OutgoingFilterTests : IAsyncDisposable
     {
         ConcurrentQueue<GrainId> sources = [];
         var sender = await _cluster.AddSiloAsync();
-        var grain = sender.Get<IGrainFactory>().GetGrain<ISendingGrain>("red|a");
+        var grain = sender.Get<IGrainFactory>().GetGrain<ISenderGrain>("red|a");
         await grain.SendAsync(); // places it here
         var receiver = await _cluster.AddSiloAsync(configure: silo => silo.AddIncomingGrainCallFilter(call =>
         {
@@ -161,12 +161,19 @@ public sealed class OutgoingFilterTests : IAsyncDisposable
             return call.Invoke();
         }));
         receiver.Get<GossipNode>().Messages.Handle<string>((text, _, _) => Note($"{text} with {RequestContext.Entries.Count()} entries"));
+        using var leavesTheGrain = sender.Get<GossipNode>().Messages.UseOutbound(static async (message, next, token) =>
+        {
+            await Task.Delay(1, token).ConfigureAwait(false);
+            return await next(message, token).ConfigureAwait(false);
+        });
 
         await grain.SendAsync();
         await sender.Get<GossipNode>().Messages.SendAsync(Target.All, "of the host", null, Token);
+        RequestContext.Set("x", 1);
+        await grain.SendAsync();
 
-        Assert.Collection(sources, first => Assert.Equal(grain.GetGrainId(), first), static second => Assert.True(second.IsClient()));
-        Assert.Equal(["of a grain with 0 entries for ", "of the host with 0 entries for "], _handled);
+        Assert.Equal([grain.GetGrainId(), null, grain.GetGrainId()], sources.Select(static source => source.IsClient() ? default(GrainId?) : source));
+        Assert.Equal(["of a grain with 0 entries for ", "of the host with 0 entries for ", "of a grain with 1 entries for "], _handled);
     }
 
     private async Task<List<GossipNode>> AddReceiversAsync(int count)
@@ -199,12 +206,12 @@ public sealed class OutgoingFilterTests : IAsyncDisposable
     }
 }
 
-internal interface ISendingGrain : IGrainWithStringKey
+internal interface ISenderGrain : IGrainWithStringKey
 {
     Task SendAsync();
 }
 
-internal sealed class SendingGrain(IGossipMessaging messages) : Grain, ISendingGrain
+internal sealed class SenderGrain(IGossipMessaging messages) : Grain, ISenderGrain
 {
     public Task SendAsync() => messages.SendAsync(Target.All, "of a grain").AsTask();
 }

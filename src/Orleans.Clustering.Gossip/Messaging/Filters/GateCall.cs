@@ -20,7 +20,7 @@ internal sealed class GateCall(GateContext gate, IIncomingGrainCallFilter[] filt
 
     /// <summary>The grain that has sent the message. Any other sender counts as a client, as it does for a grain call.</summary>
     public GrainId? SourceId =>
-        request.Context.HostSender as GrainId? ?? GrainId.Create(GrainTypePrefix.ClientGrainType, $"gossip-{request.Context.Sender.Id}");
+        RequestContextHeader.SenderOf(request.Context) ?? GrainId.Create(GrainTypePrefix.ClientGrainType, $"gossip-{request.Context.Sender.Id}");
 
     public GrainId TargetId => gate.GrainId;
 

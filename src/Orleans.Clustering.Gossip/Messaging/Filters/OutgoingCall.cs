@@ -19,7 +19,9 @@ internal sealed class OutgoingCall : IOutgoingGrainCallContext
 
     public OutgoingCall(GateContext gate, IOutgoingGrainCallFilter[] filters, FilteredSend send, IGrainContext? source)
     {
-        (_gate, _send, SourceContext) = (gate, send, source);
+        _gate = gate;
+        _send = send;
+        SourceContext = source;
         _filters = _outer.IsEmpty ? filters : [.. filters.Where(filter => !_outer.Contains(filter))];
         Request = new OutgoingRequest(gate, send);
     }
@@ -79,7 +81,7 @@ internal sealed class OutgoingCall : IOutgoingGrainCallContext
     private async Task SendAsync()
     {
         Sending.Value = _outer;
-        RequestContextHeader.SetSender(SourceId);
+        SendingGrain.Enter(SourceId);
         Result = await _send.SendAsync().ConfigureAwait(false);
     }
 

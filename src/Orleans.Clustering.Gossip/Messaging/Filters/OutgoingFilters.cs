@@ -10,10 +10,10 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
 {
     private volatile FilterCensus? _census;
 
-    /// <summary>
-    /// Whether a send on this thread must pass <see cref="RunAsync"/>. Naming its grain costs a header, so that is done only where a filter asks.
-    /// </summary>
-    public bool AreNeeded => Filters.Length > 0 || (MayReachFilter && Contexts.GrainContext?.GrainId.IsClient() == false);
+    public bool Exist => Filters.Length > 0;
+
+    /// <summary>Whether a send on this thread must name its grain. That costs a header, so it is done only where a filter may ask.</summary>
+    public bool NamesSender => MayReachFilter && Contexts.GrainContext?.GrainId.IsClient() == false;
 
     // All of these are resolved late, because a filter may inject the node.
     private IOutgoingGrainCallFilter[] Filters => field ??= [.. services.GetServices<IOutgoingGrainCallFilter>().Where(CallFilters.IsOfApplication)];
@@ -37,6 +37,8 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
             return census.HasFilters;
         }
     }
+
+    public void EnterSender() => SendingGrain.Enter(Contexts.GrainContext?.GrainId);
 
     public async ValueTask<object?> RunAsync(FilteredSend send)
     {

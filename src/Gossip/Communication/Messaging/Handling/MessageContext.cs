@@ -63,8 +63,13 @@ public sealed class MessageContext
         init
         {
             field = value;
-            _headerBytes = value is { Count: > 0 } ? value.Sum(BytesOf) : 0;
             _contextBytes = ContextHeader.SizeIn(value) * sizeof(char);
+            _headerBytes = value switch
+            {
+                null or { Count: 0 } => 0,
+                { Count: 1 } when _contextBytes > 0 => HeaderOverhead + _contextBytes,
+                _ => value.Sum(BytesOf),
+            };
         }
     }
 

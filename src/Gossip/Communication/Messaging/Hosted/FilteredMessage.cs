@@ -23,15 +23,8 @@ internal sealed class FilteredMessage(IMessageHost host, object? message, Messag
         return new(host, copy, copy, static changed => FilteredHandler.Cast<MessagePayload>(changed, "message")) { Topic = topic };
     }
 
-    public async ValueTask<TResult> SendAsync<TResult>(Func<MessagePayload, ValueTask<TResult>> send, CancellationToken cancellationToken)
-    {
-        var filtered = new FilteredSend(message, async passed => await send(passed.MayHaveChanged ? encode(passed.Message) : payload).ConfigureAwait(false))
-        {
-            Topic = Topic,
-            Cancellation = cancellationToken,
-        };
-        return FilteredHandler.Cast<TResult>(await host.SendFilteredAsync(filtered).ConfigureAwait(false), "result");
-    }
+    public ValueTask<TResult> SendAsync<TResult>(Func<MessagePayload, ValueTask<TResult>> send, CancellationToken cancellationToken) =>
+        host.HasOutgoingFilters ? SendFilteredAsync(send, cancellationToken) : SendWithSenderAsync(send);
 
     /// <summary>The caller gets each reply as it arrives, so the filters see them all only afterwards.</summary>
     public async IAsyncEnumerable<TReply> GatherAsync<TReply>(
@@ -85,6 +78,22 @@ internal sealed class FilteredMessage(IMessageHost host, object? message, Messag
 
             return all;
         }
+    }
+
+    private async ValueTask<TResult> SendFilteredAsync<TResult>(Func<MessagePayload, ValueTask<TResult>> send, CancellationToken cancellationToken)
+    {
+        var filtered = new FilteredSend(message, async passed => await send(passed.MayHaveChanged ? encode(passed.Message) : payload).ConfigureAwait(false))
+        {
+            Topic = Topic,
+            Cancellation = cancellationToken,
+        };
+        return FilteredHandler.Cast<TResult>(await host.SendFilteredAsync(filtered).ConfigureAwait(false), "result");
+    }
+
+    private async ValueTask<TResult> SendWithSenderAsync<TResult>(Func<MessagePayload, ValueTask<TResult>> send)
+    {
+        host.EnterSender();
+        return await send(payload).ConfigureAwait(false);
     }
 
     private static MessagePayload Encode<T>(T message, MessageTypeRegistry types, string? topic) =>

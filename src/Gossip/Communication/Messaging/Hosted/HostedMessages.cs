@@ -85,8 +85,15 @@ internal sealed class HostedMessages
     public bool HasFilters(int type) => MessageTypeNumber.IsApplication(type) && Host?.HasFilters == true;
 
     /// <summary>Gets the host if a send must pass its outgoing filters, and otherwise null.</summary>
-    public IMessageHost? FindFilteringHost(int type, string? topic = null) =>
-        Host is { } host && MessageTypeNumber.IsForApplication(type, topic) && host.FiltersSend ? host : null;
+    public IMessageHost? FindFilteringHost(int type, string? topic = null)
+    {
+        if (Host is not { } host || !MessageTypeNumber.IsForApplication(type, topic))
+        {
+            return null;
+        }
+
+        return host.HasOutgoingFilters || host.NamesSender ? host : null;
+    }
 
     /// <summary>Wraps a message handler without a type. The host's filters get the context.</summary>
     public MessageHandler Wrap(Func<MessageContext, CancellationToken, ValueTask> handler) =>

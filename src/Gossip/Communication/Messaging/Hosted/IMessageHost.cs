@@ -24,8 +24,16 @@ internal interface IMessageHost
     /// <summary>Whether each handler must run through <see cref="RunFilteredAsync"/>, also an inline handler, an inbox and that of a stream.</summary>
     bool HasFilters => false;
 
-    /// <summary>Whether a send that begins on this thread must run through <see cref="SendFilteredAsync"/>.</summary>
-    bool FiltersSend => false;
+    /// <summary>Whether each send must run through <see cref="SendFilteredAsync"/>.</summary>
+    bool HasOutgoingFilters => false;
+
+    /// <summary>Whether a send that begins on this thread must call <see cref="EnterSender"/>, unless it passes the outgoing filters.</summary>
+    bool NamesSender => false;
+
+    /// <summary>Remembers who runs on this thread, for <see cref="CaptureContext"/>. Call it in an async method, whose end undoes it.</summary>
+    void EnterSender()
+    {
+    }
 
     /// <summary>Runs a send inside the host's outgoing filters, and returns its result, which they may have replaced. Throws if they refuse it.</summary>
     /// <param name="send">The send.</param>

@@ -13,8 +13,10 @@ internal static class ContextHeader
 
     private static readonly byte[] EncodedKey = Encoding.UTF8.GetBytes(Key);
 
+    public static Dictionary<string, string> Alone(string value) => new(capacity: 1, StringComparer.Ordinal) { [Key] = value };
+
     public static Dictionary<string, string> AddTo(IReadOnlyDictionary<string, string>? headers, KeyValuePair<string, string> context) =>
-        new(headers ?? MessageLimits.EmptyHeaders, StringComparer.Ordinal) { [context.Key] = context.Value };
+        headers is null ? Alone(context.Value) : new(headers, StringComparer.Ordinal) { [context.Key] = context.Value };
 
     public static bool IsKey(ReadOnlySpan<byte> key) => key.SequenceEqual(EncodedKey);
 

@@ -12,6 +12,7 @@ internal ref struct MessageHeaders(IReadOnlyDictionary<string, string>? outgoing
     private const int MaxFraming = 12; // the keys and lengths of one header
 
     private ReadOnlySpan<byte> _message;
+    private ReadOnlySpan<byte> _context;
     private int _field;
     private int _count;
     private int _bytes;
@@ -41,7 +42,7 @@ internal ref struct MessageHeaders(IReadOnlyDictionary<string, string>? outgoing
     }
 
     /// <summary>Counts one header of a received message. Returns false if it is malformed, or exceeds a limit.</summary>
-    public bool TryAdd(ReadOnlySpan<byte> message, int field, scoped ReadOnlySpan<byte> encoded)
+    public bool TryAdd(ReadOnlySpan<byte> message, int field, ReadOnlySpan<byte> encoded)
     {
         _message = message;
         _field = field;
@@ -53,6 +54,7 @@ internal ref struct MessageHeaders(IReadOnlyDictionary<string, string>? outgoing
         if (!_hasContext && ContextHeader.IsKey(header.Key))
         {
             _hasContext = true;
+            _context = header.Value;
             return header.Value.Length <= ContextHeader.MaxValueBytes;
         }
 
@@ -64,9 +66,9 @@ internal ref struct MessageHeaders(IReadOnlyDictionary<string, string>? outgoing
     /// <summary>Decodes the received headers.</summary>
     public readonly IReadOnlyDictionary<string, string> Read()
     {
-        if (_count == 0 && !_hasContext)
+        if (_count == 0)
         {
-            return MessageLimits.EmptyHeaders;
+            return _hasContext ? ContextHeader.Alone(Encoding.UTF8.GetString(_context)) : MessageLimits.EmptyHeaders;
         }
 
         var headers = new Dictionary<string, string>(_count, StringComparer.Ordinal);
