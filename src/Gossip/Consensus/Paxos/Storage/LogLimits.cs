@@ -8,8 +8,6 @@ internal readonly struct LogLimits(long minBytes, long checkpointBytes, bool isL
 {
     public const long DefaultMinBytes = 1024 * 1024;
 
-    private const int StallFactor = 2;
-
     /// <summary>
     /// A large checkpoint writes the whole store and its change log, and flushes several files. So it waits for this multiple of the default least size.
     /// </summary>
@@ -29,15 +27,17 @@ internal readonly struct LogLimits(long minBytes, long checkpointBytes, bool isL
     {
         get
         {
-            var largeFloor = minBytes < DefaultMinBytes ? minBytes : LargeLogFactor * minBytes;
-            var floor = isLarge ? largeFloor : Math.Clamp(SmallLogFactor * checkpointBytes, minBytes, MaxSmallLogs * minBytes);
+            var floor = isLarge ? LargeFloor : Math.Clamp(SmallLogFactor * checkpointBytes, minBytes, MaxSmallLogs * minBytes);
             return Math.Max(floor, checkpointBytes);
         }
     }
 
-    /// <summary>The size at which writes wait for the checkpoint in the background.</summary>
-    public long StallAt => StallFactor * CheckpointAt;
+    /// <summary>The size at which writes wait for the checkpoint in the background. It bounds what a start after a crash replays.</summary>
+    public long StallAt => CheckpointAt + Math.Max(checkpointBytes, CheckpointAt / 2);
 
     /// <summary>The size from which a checkpoint at shutdown makes the next start much faster.</summary>
     public long CompactAt => Math.Max(minBytes, checkpointBytes / ReplayCost);
+
+    /// <summary>A least size below the default asks for frequent checkpoints, as simulations do, so it is not multiplied.</summary>
+    private long LargeFloor => minBytes < DefaultMinBytes ? minBytes : LargeLogFactor * minBytes;
 }
