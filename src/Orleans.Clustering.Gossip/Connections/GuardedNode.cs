@@ -21,8 +21,19 @@ internal sealed class GuardedNode(GossipNode node, IOptions<GossipClusteringOpti
     public bool KeepsUnproven => TrustsGateways || OpenSilos.Any();
 
     /// <summary>Beside another provider, the node's guards do not cover Orleans' ports. A silo that says it is open admits each local user.</summary>
-    public SourceGuard? SourceGuard =>
-        table.IsBeside ? null : new(node.Gate.SourceFilter, options.Value.GrainConnections == GrainConnections.Open ? null : node.Gate.Users);
+    public SourceGuard? SourceGuard
+    {
+        get
+        {
+            if (table.IsBeside)
+            {
+                return null;
+            }
+
+            var admitsAllUsers = options.Value.GrainConnections == GrainConnections.Open;
+            return new(node.Gate.SourceFilter, admitsAllUsers ? null : node.Gate.Users);
+        }
+    }
 
     /// <summary>A client offers all that it can, and its gateway chooses.</summary>
     private GrainConnections LevelOfClient => Keys.Primary is null ? GrainConnections.Open : GrainConnections.Encrypted;

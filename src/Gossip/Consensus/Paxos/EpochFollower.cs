@@ -244,7 +244,12 @@ internal sealed class EpochFollower(PaxosContext context, VoterMonitor monitor, 
         var concedes = losesContest || WouldGiveWay(historyId, source);
         if (concedes || WouldFollow(historyId) || WouldAdopt(historyId, configuration) || WouldCatchUp(historyId, source))
         {
-            var kind = succeeds ? PaxosEventKind.Superseded : losesContest ? PaxosEventKind.GaveWay : PaxosEventKind.Adopted;
+            var kind = (succeeds, losesContest) switch
+            {
+                (true, _) => PaxosEventKind.Superseded,
+                (_, true) => PaxosEventKind.GaveWay,
+                _ => PaxosEventKind.Adopted,
+            };
             context.Report(kind, $"its id has changed from {context.HistoryId} to {historyId}");
             Concessions += concedes ? 1 : 0;
             Contest.OnSwitched();

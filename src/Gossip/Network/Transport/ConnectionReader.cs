@@ -14,10 +14,12 @@ internal sealed class ConnectionReader(StreamConnection connection, ConnectionAc
     public bool IsHandlingFrame => Volatile.Read(ref _isHandlingFrame);
 
     /// <inheritdoc cref="ITransport.IsReceivingFrom"/>
-    public bool IsReceiving => IsHandlingFrame || activity.IsFrameArriving || (_room.IsWaiting && !IsStranger);
+    public bool IsReceiving => IsHandlingFrame || activity.IsFrameArriving || IsKnownPeerWaiting;
 
     /// <summary>The sink closes a connection whose frame is malformed, or not encrypted with a key of this node.</summary>
     public bool IsStranger => connection.IsAccepted && !HasReceivedFrame;
+
+    private bool IsKnownPeerWaiting => _room.IsWaiting && !IsStranger;
 
     /// <summary>Whether the connection has long made no use of room that others need, or is a stranger's that has long waited for room.</summary>
     public bool HasStalledWithoutRoom()

@@ -18,7 +18,9 @@ internal sealed class ValueMember
     /// <param name="property">The property.</param>
     public ValueMember(Type owner, FieldInfo? field, PropertyInfo? property)
     {
-        (_owner, Field, Property) = (owner, field, property);
+        _owner = owner;
+        Field = field;
+        Property = property;
         Type = field?.FieldType ?? property!.PropertyType;
         IsHidden = field?.IsPublic != true && !CanRestore(property);
         Info = FindInfo();

@@ -99,9 +99,9 @@ internal sealed class CodecPlan<T>
         var carried =
             info.Properties.Where(static each => each.Get is not null && PayloadContracts.IsRead(each)).Select(static each => each.AttributeProvider).ToList();
         var mayCarryAny = carried.Exists(static each => each is PropertyInfo { CanWrite: true } property && !ValueMember.IsAutomatic(property));
-        return Array.Exists(
-            ValueLayout.Of(info.Type).Members,
-            member => member.HasId && !SerializerAttributes.IsWithheld(member.Info) && (member.IsExcluded || !mayCarryAny)
-                && !carried.Exists(each => member.HasName((each as MemberInfo)?.Name)));
+        return ValueLayout.Of(info.Type).Members
+            .Where(static member => member.HasId && !SerializerAttributes.IsWithheld(member.Info))
+            .Where(member => member.IsExcluded || !mayCarryAny)
+            .Any(member => !carried.Exists(each => member.HasName((each as MemberInfo)?.Name)));
     }
 }

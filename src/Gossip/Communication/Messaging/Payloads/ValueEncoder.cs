@@ -162,7 +162,8 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
             return payload;
         }
 
-        var names = form == Format.Orleans || IsReadableAsOwnClass(plan, value, payload, use) ? NamesOf(value) : DeclaredNames;
+        var namesOwnClass = form == Format.Orleans || IsReadableAsOwnClass(plan, value, payload, use);
+        var names = namesOwnClass ? NamesOf(value) : DeclaredNames;
         return names.Numbers.Length > 0
             ? new(new PayloadBundle(payload.Copy(), Orleans: default, names.Numbers) { OwnName = use == ValueUse.Stored ? default : names.Own })
             : payload;

@@ -32,7 +32,9 @@ public sealed class GossipStore : IGossipStore
 
     internal GossipStore(INodeContext node, CoordinationSource source, MessageTypeRegistry types)
     {
-        (_node, _source, _types) = (node, source, types);
+        _node = node;
+        _source = source;
+        _types = types;
         _forms = new StoreValueEncoder(types);
         _hidesLibraryEntries = true;
         Queues = new StoreQueues(node, source);
@@ -43,7 +45,10 @@ public sealed class GossipStore : IGossipStore
 
     private GossipStore(GossipStore restricted)
     {
-        (_node, _source, _types, _forms) = (restricted._node, restricted._source, restricted._types, restricted._forms);
+        _node = restricted._node;
+        _source = restricted._source;
+        _types = restricted._types;
+        _forms = restricted._forms;
         Queues = restricted.Queues;
         Unrestricted = this;
     }

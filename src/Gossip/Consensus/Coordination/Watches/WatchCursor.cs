@@ -60,9 +60,19 @@ internal sealed class WatchCursor(string prefix, long position)
         return answer with { Entries = answer.Entries.RemoveAll(LibraryEntries.Contains), Changes = changes };
 
         // Under the cache's prefix, an entry was the application's if the watcher has seen it. One that has just resumed cannot know.
-        bool IsRemovalOfLibrary(string key) => key.StartsWith(ShareKinds.CachePrefix, StringComparison.Ordinal)
-            ? _keys?.Contains(key) == false && !answer.Changes.Any(change => change.Key == key && change.Entry is { } set && !LibraryEntries.Contains(set))
-            : LibraryEntries.IsReserved(key);
+        bool IsRemovalOfLibrary(string key)
+        {
+            if (!key.StartsWith(ShareKinds.CachePrefix, StringComparison.Ordinal))
+            {
+                return LibraryEntries.IsReserved(key);
+            }
+
+            var mayHaveSeen = _keys is null || _keys.Contains(key);
+            return !mayHaveSeen && !IsWrittenByApplication(key);
+        }
+
+        bool IsWrittenByApplication(string key) =>
+            answer.Changes.Any(change => change.Key == key && change.Entry is { } written && !LibraryEntries.Contains(written));
     }
 
     private void Remember(ReadAnswer answer)

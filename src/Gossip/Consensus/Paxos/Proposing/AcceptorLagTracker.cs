@@ -104,7 +104,8 @@ internal sealed class AcceptorLagTracker
         var isDue = !lags.IsEmpty && now - _announcedAt >= Period;
         if (!areSameVoters || isDue)
         {
-            (Lags, _announcedAt) = (lags, now);
+            Lags = lags;
+            _announcedAt = now;
         }
     }
 
