@@ -149,7 +149,7 @@ public sealed class OutgoingFilterTests : IAsyncDisposable
     {
         ConcurrentQueue<GrainId> sources = [];
         var sender = await _cluster.AddSiloAsync();
-        var grain = sender.Get<IGrainFactory>().GetGrain<ISenderGrain>("red|a");
+        var grain = sender.Get<IGrainFactory>().GetGrain<INotifyingGrain>("red|a");
         await grain.SendAsync(); // places it here
         var receiver = await _cluster.AddSiloAsync(configure: silo => silo.AddIncomingGrainCallFilter(call =>
         {
@@ -206,12 +206,12 @@ public sealed class OutgoingFilterTests : IAsyncDisposable
     }
 }
 
-internal interface ISenderGrain : IGrainWithStringKey
+internal interface INotifyingGrain : IGrainWithStringKey
 {
     Task SendAsync();
 }
 
-internal sealed class SenderGrain(IGossipMessaging messages) : Grain, ISenderGrain
+internal sealed class NotifyingGrain(IGossipMessaging messages) : Grain, INotifyingGrain
 {
     public Task SendAsync() => messages.SendAsync(Target.All, "of a grain").AsTask();
 }
