@@ -20,7 +20,7 @@ internal sealed class ClusterKeyManager : IDeletableKeyManager, IHealthCheck, ID
     private readonly IGossipLocks _locks;
     private readonly StoreRepository _repository;
     private readonly ActiveKeySelector _usable;
-    private readonly KeyLookups _lookups;
+    private readonly UnknownKeyRateLimiter _lookups;
     private readonly TimeProvider _time;
     private volatile CancellationTokenSource _changed = new();
     private volatile IReadOnlyCollection<IKey> _known = [];

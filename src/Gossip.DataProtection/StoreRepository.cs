@@ -13,7 +13,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
 
     private readonly Lock _gate = new();
     private readonly StoredKeys _stored;
-    private readonly KeyExchange _exchange;
+    private readonly KeyRingTransfer _exchange;
     private readonly IDisposable _offer;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -24,7 +24,7 @@ internal sealed class StoreRepository : IDeletableXmlRepository, IDisposable
     public StoreRepository(StoredKeys stored, GossipNode node, ILogger logger)
     {
         _stored = stored;
-        _exchange = new KeyExchange(node, stored.Prefix);
+        _exchange = new KeyRingTransfer(node, stored.Prefix);
         _time = node.Time;
         _logger = logger;
         _offer = _exchange.Offer(() => Copy);

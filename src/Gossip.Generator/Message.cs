@@ -37,14 +37,14 @@ internal sealed class Message
         IEnumerable<Field> Declared(string name, string source) => type.Attributes(name).Select(item =>
             new Field(item, item.Option("Name") as string ?? source, (ITypeSymbol)item.ConstructorArguments[1].Value!, type, depth) { Source = source });
 
-        Case CaseOf(INamedTypeSymbol caseType, int kind, IEnumerable<int> order)
+        MessageCase CaseOf(INamedTypeSymbol caseType, int kind, IEnumerable<int> order)
         {
-            var layout = new Layout(caseType, Kind is null ? "value" : "item", guard: null, depth);
+            var layout = new MessageLayout(caseType, Kind is null ? "value" : "item", guard: null, depth);
             List<int> first = [.. attribute.Order(), .. order];
             List<Field> fields = [.. layout.Fields.Concat(new[] { Kind, Key }.OfType<Field>())
                 .OrderBy(field => first.Contains(field.Number) ? first.IndexOf(field.Number) : first.Count).ThenBy(static field => field.Number)];
             RequireDistinct(fields.Select(static field => field.Number), $"two fields of {caseType.Name} have the number");
-            return new Case(kind, layout, fields);
+            return new MessageCase(kind, layout, fields);
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class Message
 
     public List<Field> Ignored { get; }
 
-    public List<Case> Cases { get; }
+    public List<MessageCase> Cases { get; }
 
     /// <summary>One field for each number that a reader knows.</summary>
     public List<Field> Slots { get; }
@@ -82,11 +82,11 @@ internal sealed class Message
 }
 
 /// <summary>One kind of a message.</summary>
-internal sealed class Case(int kind, Layout layout, List<Field> fields)
+internal sealed class MessageCase(int kind, MessageLayout layout, List<Field> fields)
 {
     public int Kind => kind;
 
-    public Layout Layout => layout;
+    public MessageLayout Layout => layout;
 
     /// <summary>The fields in the order in which they are written.</summary>
     public List<Field> Fields => fields;

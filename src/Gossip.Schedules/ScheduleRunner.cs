@@ -135,7 +135,7 @@ internal sealed partial class ScheduleRunner(
 
     private async Task LeadAsync(GossipLock leadership, CancellationToken cancellationToken)
     {
-        var term = new Term(StartTimeout * (_resignations + 1), time);
+        var term = new LeaderTerm(StartTimeout * (_resignations + 1), time);
         pool.Starved += term.OnStarved;
         try
         {
@@ -152,7 +152,7 @@ internal sealed partial class ScheduleRunner(
     }
 
     /// <summary>Returns only after a resignation.</summary>
-    private async Task FollowTimetableAsync(Term term, GossipLock leadership, CancellationToken cancellationToken)
+    private async Task FollowTimetableAsync(LeaderTerm term, GossipLock leadership, CancellationToken cancellationToken)
     {
         try
         {

@@ -44,7 +44,7 @@ public static class GossipDiscoveryServiceCollectionExtensions
             provider.GetRequiredService<SafeLogger<MemberUrls>>()));
         services.AddHostedService(static provider => provider.GetRequiredService<MemberUrls>()).AddHostedService<UrlPublisher>();
         services.AddSingleton<LazyNodeStarter>();
-        services.PostConfigureAll<HttpClientFactoryOptions>(static options => options.HttpMessageHandlerBuilderActions.Add(MemberHandler.Install));
+        services.PostConfigureAll<HttpClientFactoryOptions>(static options => options.HttpMessageHandlerBuilderActions.Add(MemberHttpHandler.Install));
 
         // First, because the provider that passes a name on to DNS takes every name that has no endpoint yet.
         services.Insert(0, ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, MemberEndpointProviderFactory>());

@@ -57,7 +57,7 @@ internal sealed class ClusterTime : IClusterTime
     {
         var start = _clock.GetTimestamp();
         var end = maxDuration == Timeout.InfiniteTimeSpan || maxDuration.Ticks > long.MaxValue - start ? long.MaxValue : start + maxDuration.Ticks;
-        var idle = new IdleWait(_clock, AreNodesBusy);
+        var idle = new QuiescenceWaiter(_clock, AreNodesBusy);
         Interlocked.Increment(ref _fastForwardCount);
         try
         {

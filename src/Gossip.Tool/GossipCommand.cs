@@ -19,7 +19,7 @@ internal static class GossipCommand
     /// <param name="cancellationToken">Ends the command.</param>
     /// <returns>The exit code; see <see cref="ExitCode"/>.</returns>
     public static async Task<int> RunAsync(
-        IReadOnlyList<string> arguments, Terminal terminal, Interrupts interrupts, Call? shell = null, CancellationToken cancellationToken = default)
+        IReadOnlyList<string> arguments, Terminal terminal, CtrlCHandler interrupts, VerbContext? shell = null, CancellationToken cancellationToken = default)
     {
         var settings = new NodeSettings();
         var parsed = CreateRootCommand(settings, isShell: shell is not null).Parse(arguments.Count == 0 ? ["--help"] : arguments, ParserSettings);
@@ -116,7 +116,7 @@ internal static class GossipCommand
 /// <summary>The process-wide context of a command: settings, terminal and Ctrl+C handling.</summary>
 internal sealed class ToolInvocation : InvocationConfiguration
 {
-    public ToolInvocation(NodeSettings settings, Terminal terminal, Interrupts interrupts, Call? shell)
+    public ToolInvocation(NodeSettings settings, Terminal terminal, CtrlCHandler interrupts, VerbContext? shell)
     {
         Settings = settings;
         Terminal = terminal;
@@ -132,10 +132,10 @@ internal sealed class ToolInvocation : InvocationConfiguration
 
     public Terminal Terminal { get; }
 
-    public Interrupts Interrupts { get; }
+    public CtrlCHandler Interrupts { get; }
 
     /// <summary>The enclosing <c>gossip shell</c> call if this command was entered in a shell; otherwise null.</summary>
-    public Call? Shell { get; }
+    public VerbContext? Shell { get; }
 }
 
 /// <summary>Appends a command's examples to its help. For a group of commands, shows the first example of each subcommand.</summary>

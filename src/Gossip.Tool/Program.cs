@@ -1,5 +1,5 @@
 using Gossip.Tool;
 
-using var interrupts = new Interrupts();
+using var interrupts = new CtrlCHandler();
 UnixProcess.TakeOverChildren();
 return await GossipCommand.RunAsync(args, Terminal.FromConsole(), interrupts);

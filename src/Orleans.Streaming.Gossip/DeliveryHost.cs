@@ -53,14 +53,14 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
     public void Dispose() => _timer.Dispose();
 
     /// <summary>The attempt runs outside the lock, and without the <see cref="RequestContext"/> of the call that has ended before it.</summary>
-    void IDeliveryOutput.Start(Call call) =>
+    void IDeliveryOutput.Start(RetriedCall call) =>
         ThreadPool.UnsafeQueueUserWorkItem(static work => _ = work.Host.AttemptAsync(work.Call), (Host: this, Call: call), preferLocal: true);
 
     void IDeliveryOutput.Remove(string key) => _remover.Add(key);
 
     void IDeliveryOutput.Count(EventOutcome outcome, StreamId stream, int events) => _metrics.Count(outcome, stream, events);
 
-    private async Task AttemptAsync(Call call)
+    private async Task AttemptAsync(RetriedCall call)
     {
         try
         {
@@ -77,14 +77,14 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
             }
             else
             {
-                await FindAsync((Lookup)call).ConfigureAwait(false);
+                await FindAsync((SubscriberLookup)call).ConfigureAwait(false);
             }
         }
         catch (Exception e)
         {
             if (call is Delivery delivery)
             {
-                _metrics.Count(EventOutcome.Failed, delivery.Stream.Id, delivery.Batches.Sum(static owed => owed.Events));
+                _metrics.Count(EventOutcome.Failed, delivery.Stream.Id, delivery.Batches.Sum(static undelivered => undelivered.Events));
                 await _calls.OnFailedAsync(delivery, e).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the next failure tries that again
             }
 
@@ -96,7 +96,7 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
         }
     }
 
-    private async Task FindAsync(Lookup lookup)
+    private async Task FindAsync(SubscriberLookup lookup)
     {
         var version = lookup.Batches is [.., var last] ? last.Entry.Place : 0;
         var subscribers = await _directory.FindAsync(lookup.Stream.Id, version).ConfigureAwait(false);
@@ -108,7 +108,7 @@ internal sealed class DeliveryHost : IDeliveryOutput, IDisposable
 
     private void OnDelivered(Delivery delivery)
     {
-        _metrics.Count(EventOutcome.Delivered, delivery.Stream.Id, delivery.Batches.Sum(static owed => owed.Events));
+        _metrics.Count(EventOutcome.Delivered, delivery.Stream.Id, delivery.Batches.Sum(static undelivered => undelivered.Events));
         lock (_gate)
         {
             _engine.OnDelivered(Now, delivery);

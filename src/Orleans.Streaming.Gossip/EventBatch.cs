@@ -65,7 +65,7 @@ internal sealed class EventBatch : IBatchContainer, IOnDeserialized
             RequestContextExtensions.Import(_serializer.Deserialize<Dictionary<string, object>>(_stored.Context));
         }
 
-        Pipelines.EnterDelivery(_stored.Depth);
+        ConsumerPublishReserve.EnterDelivery(_stored.Depth);
         return true;
     }
 

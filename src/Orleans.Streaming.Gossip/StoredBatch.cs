@@ -16,7 +16,7 @@ internal sealed record StoredBatch(
     /// <summary>More than the encoding adds to a batch and its entry.</summary>
     private const int Overhead = 64;
 
-    /// <summary>The depth in a pipeline; see <see cref="Pipelines"/>.</summary>
+    /// <summary>The depth in a pipeline; see <see cref="ConsumerPublishReserve"/>.</summary>
     [Id(4)]
     public int Depth { get; init; }
 
@@ -50,7 +50,7 @@ internal sealed record StoredBatch(
 
     public static StoredBatch Create(Serializer serializer, StreamId stream, List<object?> events, Dictionary<string, object>? context)
     {
-        var depth = Pipelines.TakeDepth(context);
+        var depth = ConsumerPublishReserve.TakeDepth(context);
         return new(stream, events.Count, serializer.SerializeToArray(events), context is { Count: > 0 } ? serializer.SerializeToArray(context) : null)
         {
             Depth = depth,

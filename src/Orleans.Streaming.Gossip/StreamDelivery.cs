@@ -22,7 +22,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
     private readonly StreamLog _log;
     private readonly BackgroundJobs _jobs;
     private readonly SubscriberDirectory _directory;
-    private readonly ClassRecorder? _recorder;
+    private readonly ImplicitSubscriberRecorder? _recorder;
     private readonly DeliveryHost _host;
     private readonly BacklogCommands _commands;
     private readonly ConcurrentDictionary<PartitionReader, CancellationToken> _readers = [];
@@ -36,7 +36,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         _log = new StreamLog(provider, services);
         _jobs = new BackgroundJobs(_node, _log);
         _directory = new SubscriberDirectory(provider, services);
-        _recorder = _directory.Classes is { } classes ? new ClassRecorder(provider, classes, services) : null;
+        _recorder = _directory.Classes is { } classes ? new ImplicitSubscriberRecorder(provider, classes, services) : null;
         var agents = services.GetOptionsByName<StreamPullingAgentOptions>(provider);
         var limits = new DeliveryLimits { BatchesPerCall = Math.Max(1, agents.BatchContainerBatchSize) };
         var calls = new SubscriberCalls(provider, _directory, _log, services);
@@ -72,7 +72,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
 
         if (request.Verb is BacklogVerb.Skip or BacklogVerb.Discard && reply.Namespaces.Length > 0)
         {
-            var copies = _readers.Select(static each => each.Key.CopyAsync(CopyRule.AtOnce, each.Value));
+            var copies = _readers.Select(static each => each.Key.CopyAsync(CompactionRule.AtOnce, each.Value));
             await Task.WhenAll(copies).WaitAsync(cancellationToken).ConfigureAwait(false);
             await Removed.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -97,7 +97,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         [
             _jobs.RepeatAsync($"read partition {partition}", reader.FollowAsync, CheckPause, stop),
             _jobs.RepeatAsync($"look for deleted entries in partition {partition}", reader.DropDeletedAsync, CheckPause, stop),
-            _jobs.RepeatAsync($"store what waits in partition {partition}", token => reader.CopyAsync(CopyRule.Usual, token), CheckPause, stop),
+            _jobs.RepeatAsync($"store what waits in partition {partition}", token => reader.CopyAsync(CompactionRule.Usual, token), CheckPause, stop),
         ];
         if (partition == 0 && _directory.OwnStorage is { } storage)
         {
@@ -118,7 +118,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
 
     private async Task AnnounceAsync(CancellationToken cancellationToken)
     {
-        await StreamReaders.AnnounceAsync(_node.Context, _provider, isReading: true, cancellationToken).ConfigureAwait(false);
+        await StreamReaderMetadata.AnnounceAsync(_node.Context, _provider, isReading: true, cancellationToken).ConfigureAwait(false);
 
         // Beside a database, a silo may start without the store. The background job then catches up.
         if (_recorder is not null && (await _node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
@@ -154,7 +154,7 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
         await _stop.CancelAsync().ConfigureAwait(false);
         try
         {
-            await StreamReaders.AnnounceAsync(_node.Context, _provider, isReading: false, cancellationToken).ConfigureAwait(false);
+            await StreamReaderMetadata.AnnounceAsync(_node.Context, _provider, isReading: false, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is GossipException or OperationCanceledException)
         {

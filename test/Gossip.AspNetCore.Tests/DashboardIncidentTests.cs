@@ -25,7 +25,7 @@ public sealed class DashboardIncidentTests
             new("events", "orders", "fresh", "invoice", Events: 1, Bytes: 100, DateTimeOffset.UtcNow.AddMinutes(10), First: "2.0"),
         ];
         cluster["a"].BacklogRequests.Serve((_, _, _) => Task.FromResult(new BacklogReply { Streams = waiting }));
-        await cluster.RunAsync(StreamReaders.AnnounceAsync(cluster["a"].Context, "events", isReading: true, Cancel), Cancel);
+        await cluster.RunAsync(StreamReaderMetadata.AnnounceAsync(cluster["a"].Context, "events", isReading: true, Cancel), Cancel);
         await using var application = await DashboardTests.StartAsync(cluster["a"]);
         await using var proxy = await FailingProxy.StartAsync(application.Urls.First());
 

@@ -55,5 +55,6 @@ public sealed class WebOptionsTests
     [InlineData("Basic " + WebNode.Token, null)]
     [InlineData("", null)]
     [InlineData(null, null)]
-    public void Only_the_complete_token_is_accepted(string? header, bool? accepted) => Assert.Equal(accepted, new WebTokens(WebNode.Token).Validate(header));
+    public void Only_the_complete_token_is_accepted(string? header, bool? accepted) =>
+        Assert.Equal(accepted, new BearerTokenComparer(WebNode.Token).Validate(header));
 }

@@ -30,6 +30,7 @@ public sealed class DockerfileTests
             Items = Lists.ToDictionary(
                 static list => list, list => (list == "ContainerEntrypoint" ? entrypoint : []).Select(static word => new { Identity = word })),
         });
-        return new Dockerfile("name", "base", new ProjectProperties(answer), Launcher.Dotnet).ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return new Dockerfile(
+            "name", "base", new ProjectProperties(answer), LaunchCommand.Dotnet).ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

@@ -27,7 +27,7 @@ internal class StubContext : INodeContext, INodeHooks
 
     public ClusterView View => Views.Current;
 
-    public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
+    public ObservableValue<ClusterView> Views { get; } = new(ClusterView.Empty);
 
     public virtual bool SpreadsMetadata => true;
 
@@ -49,7 +49,7 @@ internal class StubContext : INodeContext, INodeHooks
 
     public TimeProvider ThreadTime { get; } = VirtualRun.TimeOfTest;
 
-    public BackgroundGuard Guard { get; } = new(ExceptionDispatchInfo.Throw, ExceptionDispatchInfo.Throw, ExceptionDispatchInfo.Throw);
+    public BackgroundExceptionHandler Guard { get; } = new(ExceptionDispatchInfo.Throw, ExceptionDispatchInfo.Throw, ExceptionDispatchInfo.Throw);
 
     public ILogger Logger { get; set => field = new SafeLogger(value); } = NullLogger.Instance;
 

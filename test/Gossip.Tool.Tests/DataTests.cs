@@ -94,9 +94,9 @@ public sealed class DataTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         var encoding = Encoding.GetEncoding(name);
         byte[] file = [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes(Order)];
 
-        Assert.All([Content.Encode(file), Content.Encode(file, "json")], static payload =>
+        Assert.All([MessageContent.Encode(file), MessageContent.Encode(file, "json")], static payload =>
             Assert.Equal((PayloadKind.Json, Order), (payload.Kind, Encoding.UTF8.GetString(payload.Encoded.Span))));
-        Assert.Equal(file, Content.Encode(file, "bytes").ReadBytes().ToArray());
+        Assert.Equal(file, MessageContent.Encode(file, "bytes").ReadBytes().ToArray());
     }
 
     [Theory]

@@ -20,7 +20,7 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     {
         var finding = MemberCheck.FindSlowDisk("ana", new NodeActivity { SlowFlush = TimeSpan.FromSeconds(1.5), IsSlowFlushSingle = isSingle })!;
 
-        Assert.Equal(isSingle ? Verdict.Note : Verdict.Problem, finding.Verdict);
+        Assert.Equal(isSingle ? Severity.Note : Severity.Problem, finding.Verdict);
         Assert.Contains(advice, finding.ToString(), StringComparison.Ordinal);
     }
 
@@ -244,7 +244,8 @@ public sealed class DoctorTests(ToolCluster cluster) : IClassFixture<ToolCluster
     [Fact]
     public void Member_without_a_table_is_named_while_no_machine_may_fail()
     {
-        VoterCheck.Member[] members = [new("silo", new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), IsDurable = true }), new("tiebreaker", Notice: null)];
+        VoterCheck.Member[] members =
+            [new("silo", new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), IsDurable = true }), new("tiebreaker", Announcement: null)];
 
         Assert.Contains("tiebreaker", Assert.Single(VoterCheck.FindIdleMembers(members, machinesThatMayFail: 0)).Text, StringComparison.Ordinal);
         Assert.Empty(VoterCheck.FindIdleMembers(members, machinesThatMayFail: 1));

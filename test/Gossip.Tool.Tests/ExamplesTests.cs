@@ -72,7 +72,7 @@ public sealed partial class ExamplesTests
 
     private static ParseResult Parse(string line)
     {
-        var parsed = Root.Parse([.. Words.Split(ForShell().Replace(line, "")).Skip(1)]);
+        var parsed = Root.Parse([.. CommandLineSplitter.Split(ForShell().Replace(line, "")).Skip(1)]);
         Assert.Empty(parsed.Errors.Select(static error => error.Message));
         return parsed;
     }

@@ -153,7 +153,7 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
     public async Task Lost_lock_kills_the_command_without_a_grace_period(bool isCleaningUp)
     {
         await using var output = await ListenAsync(isCleaningUp ? Tidy : Stubborn);
-        using var interrupts = new Interrupts();
+        using var interrupts = new CtrlCHandler();
         using var loss = new CancellationTokenSource();
         await using var held = new LockUntil(loss.Token);
         var running = new JobRunner(interrupts, TimeSpan.FromHours(1), Token).RunAsync(held, ["/bin/sh", "-c", $"{Redirect}; exec sh job.sh"], Token);
@@ -187,7 +187,7 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
     public async Task Command_that_fails_leaves_no_worker_running(bool isOfAgent)
     {
         await using var output = await ListenAsync($"trap '' TERM; echo started >&3; {Work}");
-        using var interrupts = new Interrupts();
+        using var interrupts = new CtrlCHandler();
         var runner = new JobRunner(interrupts, TimeSpan.Zero, Token);
         await using var held = new LockUntil(CancellationToken.None);
 
@@ -234,7 +234,7 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
     [Fact]
     public async Task Job_is_killed_if_its_supervision_fails()
     {
-        using var interrupts = new Interrupts();
+        using var interrupts = new CtrlCHandler();
         using var job = new UnreadableJob();
 
         await Assert.ThrowsAsync<IOException>(() => new JobRunner(interrupts, grace: null, Token).SuperviseAsync(job, job.Exit, Token));
@@ -263,7 +263,7 @@ public sealed class JobTests(ToolCluster cluster) : IClassFixture<ToolCluster>, 
     [Fact]
     public async Task Shell_line_keeps_its_quotes()
     {
-        using var interrupts = new Interrupts();
+        using var interrupts = new CtrlCHandler();
         var line = SystemShell.Line("echo '\"a  b\"'", "echo \"a  b\"");
 
         var (exitCode, output) = await new JobRunner(interrupts, grace: null, Token).RunShellAsync(line, default, new Dictionary<string, string>(), Token);

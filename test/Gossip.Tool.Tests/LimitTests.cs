@@ -17,7 +17,7 @@ public sealed class LimitTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     [InlineData("more than 4194304 bytes", "shell")]
     public async Task Endless_input_is_refused_with_its_limit(string limit, params string[] verb)
     {
-        using var interrupts = new Interrupts();
+        using var interrupts = new CtrlCHandler();
         using var input = new StreamReader(new Endless());
         await using var error = new StringWriter();
         var terminal = new Terminal(input, TextWriter.Null, error, Width: null) { OpenBinaryInput = static () => new Endless() };
@@ -31,7 +31,7 @@ public sealed class LimitTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     [Fact]
     public async Task Command_that_prints_without_end_is_killed()
     {
-        using var interrupts = new Interrupts();
+        using var interrupts = new CtrlCHandler();
         var line = SystemShell.Line("yes", $"for /l %i in () do @echo {new string('y', 4000)}");
 
         var error = await Assert.ThrowsAsync<ToolException>(
@@ -48,7 +48,7 @@ public sealed class LimitTests(ToolCluster cluster) : IClassFixture<ToolCluster>
         using var ours = new StringReader(text);
         using var expected = new StringReader(text);
 
-        Assert.All(Enumerable.Range(0, 6), _ => Assert.Equal(expected.ReadLine(), InputLimit.OfShellLine.ReadLine(ours)));
+        Assert.All(Enumerable.Range(0, 6), _ => Assert.Equal(expected.ReadLine(), BoundedInputReader.OfShellLine.ReadLine(ours)));
     }
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class LimitTests(ToolCluster cluster) : IClassFixture<ToolCluster>
     {
         const int Count = 30_000;
         await using var text = new StringWriter();
-        var output = new Output(new Terminal(TextReader.Null, TextWriter.Synchronized(text), TextWriter.Null, Width: null), isJson);
+        var output = new OutputWriter(new Terminal(TextReader.Null, TextWriter.Synchronized(text), TextWriter.Null, Width: null), isJson);
         Column<string>[] columns = [new("KEY", static _ => "key"), new("VALUE", static value => value)];
 
         await output.TableAsync(ListAsync(), columns, Token);

@@ -33,7 +33,7 @@ public sealed class LineEditorTests
     [Theory]
     [InlineData("send 128 '{\"a\": 1}'  --all", "send", "128", "{\"a\": 1}", "--all")]
     [InlineData("a\"b c\"d ''", "ab cd", "")]
-    public void Quotation_marks_keep_words_together(string line, params string[] words) => Assert.Equal(words, Words.Split(line));
+    public void Quotation_marks_keep_words_together(string line, params string[] words) => Assert.Equal(words, CommandLineSplitter.Split(line));
 
     private static LineEditor Editor(string keys, out StringWriter output)
     {

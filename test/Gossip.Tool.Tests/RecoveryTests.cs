@@ -211,6 +211,6 @@ public sealed class RecoveryTests
     {
         var entry = await cluster.First.Store.SetAsync("color", "blue", Token);
         await Awaiting.UntilAsync(async () => cluster.Second.Coordination.Host is { } host
-            && await host.Agreement.Pump.InvokeAsync((engine, _) => engine.Acceptor.Value?.State.Height >= entry!.Version, Token));
+            && await host.Register.Pump.InvokeAsync((engine, _) => engine.Acceptor.Value?.State.Height >= entry!.Version, Token));
     }
 }

@@ -31,7 +31,7 @@ public sealed class ReplacementsTests
             members.Add(member);
         }
 
-        var successors = Replacements.Find(members, deaths);
+        var successors = ReplacementSiloFinder.Find(members, deaths);
 
         var replaced = members.Where(member => successors.ContainsKey(member.Id));
         Assert.Equal(expected, string.Join(' ', replaced.Select(member => $"{member.Name}>{successors[member.Id].Name}")));

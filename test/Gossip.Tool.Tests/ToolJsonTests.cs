@@ -12,14 +12,14 @@ public sealed class ToolJsonTests
     [Fact]
     public void Every_type_that_a_verb_prints_is_listed()
     {
-        var module = typeof(Output).Module;
+        var module = typeof(OutputWriter).Module;
         using var image = new PEReader(File.OpenRead(module.FullyQualifiedName));
         var metadata = image.GetMetadataReader();
         var printed = Enumerable.Range(1, metadata.GetTableRowCount(TableIndex.MethodSpec))
             .Select(MetadataTokens.MethodSpecificationHandle)
             .Where(call => metadata.GetMethodSpecification(call).Method is { Kind: HandleKind.MethodDefinition } method
-                && module.ResolveMethod(MetadataTokens.GetToken(method)) is { Name: not nameof(Output.TableIfText) } called
-                && called.DeclaringType == typeof(Output))
+                && module.ResolveMethod(MetadataTokens.GetToken(method)) is { Name: not nameof(OutputWriter.TableIfText) } called
+                && called.DeclaringType == typeof(OutputWriter))
             .Select(call => ((MethodInfo)module.ResolveMethod(MetadataTokens.GetToken(call), [typeof(string)], [typeof(string)])!).GetGenericArguments()[0])
             .ToList();
 

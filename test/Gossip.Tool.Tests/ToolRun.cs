@@ -15,7 +15,7 @@ internal sealed record ToolResult(int ExitCode, string Output, string Error);
 [SuppressMessage("Reliability", "CA1001", Justification = "EndAsync disposes what needs it. Every test calls it.")]
 internal sealed class ToolRun
 {
-    private readonly Interrupts _interrupts = new();
+    private readonly CtrlCHandler _interrupts = new();
     private readonly Printed _output;
     private readonly Printed _error = new();
     private readonly Task<int> _run;

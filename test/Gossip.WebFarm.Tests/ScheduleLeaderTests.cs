@@ -114,7 +114,7 @@ public sealed class ScheduleLeaderTests : IAsyncLifetime
     [Real]
     public async Task Watch_takes_back_the_record_and_then_ends_the_term_off_the_pool()
     {
-        var (term, wasUndone) = (new Term(TimeSpan.Zero, _cluster.Time), false);
+        var (term, wasUndone) = (new LeaderTerm(TimeSpan.Zero, _cluster.Time), false);
         term.TryExpect(_cluster.Time.GetUtcNow(), () => Task.FromResult(wasUndone = !term.Abandoned.IsCompleted));
         var usedPool = term.Abandoned.ContinueWith(
             static _ => Thread.CurrentThread.IsThreadPoolThread, Token, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

@@ -49,7 +49,7 @@ internal sealed class FloorMessages(SystemName step, GossipNode node, string top
         var head = _head ?? Publication.Head.Of(CreatePublication(), ref _head);
         var receipts = new Receipts();
         var arrival = new Arrival(MessageMode.Reliable, MessageLimits.DefaultTimeout, _service.Time.GetInstant(), receipts);
-        using var postponed = new PostponedWork(runsHere: true);
+        using var postponed = new DeferredSchedulingScope(runsHere: true);
         using var batch = MessageBatch.Begin(_service.Queue, this);
         var calls = 0;
         for (var reader = new WireReader(frame); reader.Next(); calls++)

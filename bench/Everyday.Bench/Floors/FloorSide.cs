@@ -18,7 +18,7 @@ internal sealed class FloorSide : Side
 {
     private readonly Dictionary<Work, Call> _calls = []; // the collector would close the sockets of a forgotten one
     private readonly Dictionary<Work, IFloorWork> _works = [];
-    private readonly WorkChain _callers = new(TimeProvider.System);
+    private readonly OrderedWorkQueue _callers = new(TimeProvider.System);
     private AgentSettings _settings = null!;
 
     /// <summary>Collects for as long as the process runs.</summary>
@@ -111,7 +111,7 @@ internal sealed class FloorSide : Side
                 ArgumentOutOfRangeException.ThrowIfNotEqual(count, calls.Count);
             }
 
-            using var postponed = new PostponedWork(runsHere: true);
+            using var postponed = new DeferredSchedulingScope(runsHere: true);
             foreach (var call in calls)
             {
                 Count();

@@ -40,7 +40,7 @@ internal static class ToolJobs
 
     private static async Task RunAsync(Site site, params string[] words)
     {
-        using var interrupts = new Interrupts();
+        using var interrupts = new CtrlCHandler();
         await using var errors = new StringWriter();
         var terminal = new Terminal(TextReader.Null, TextWriter.Null, errors, Width: null);
         if (await GossipCommand.RunAsync([.. words, .. site.ToolArguments], terminal, interrupts) != ExitCode.Success)

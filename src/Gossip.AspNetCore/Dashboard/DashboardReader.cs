@@ -86,7 +86,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
 
     private static async Task<DashboardStreams?> ReadStreamsAsync(GossipNode node, CancellationToken cancellationToken)
     {
-        if (!StreamReaders.List(node.View).Any())
+        if (!StreamReaderMetadata.List(node.View).Any())
         {
             return null;
         }

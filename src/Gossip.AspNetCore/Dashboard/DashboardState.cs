@@ -116,7 +116,7 @@ internal sealed record DashboardMember(
             .Select(static entry => KeyValuePair.Create(entry.Key, DashboardJson.Shorten(entry.Value.ToString(), DashboardJson.MaxValueLength)))],
         member.Metadata.Count)
     {
-        HasEnded = member.State == MemberState.Dead && (member.Refuses || member.IsLifelineClosed),
+        HasEnded = member.State == MemberState.Dead && (member.Refuses || member.IsLivenessConnectionClosed),
     };
 }
 
@@ -153,7 +153,7 @@ internal sealed record DashboardSilo(string Name, string Status, string Address,
 {
     public static ImmutableArray<DashboardSilo> List(IReadOnlyCollection<SiloEntry> silos) =>
     [
-        .. SiloRuns.MarkEnded(silos).Select(static silo => new DashboardSilo(
+        .. SiloGenerations.MarkEnded(silos).Select(static silo => new DashboardSilo(
             DashboardJson.Shorten(silo.Node ?? silo.Name ?? "", DashboardJson.MaxValueLength),
             silo.Status,
             DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),

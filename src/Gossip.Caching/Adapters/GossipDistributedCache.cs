@@ -55,5 +55,5 @@ internal sealed class GossipDistributedCache(ClusterCache cache, TimeProvider ti
 
     public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
 
-    private static string Key(string key) => KeySpace.Key(KeySpace.Distributed, key);
+    private static string Key(string key) => CacheKeyPrefixes.Key(CacheKeyPrefixes.Distributed, key);
 }

@@ -40,7 +40,7 @@ internal sealed class GossipOutputCacheStore(ClusterCache cache) : IOutputCacheB
     public ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken) =>
         cache.WriteAsync(CacheItem.Removal(Tag(tag)), hasLocalCopies: false, cancellationToken);
 
-    private static string Key(string key) => KeySpace.Key(KeySpace.Output, key);
+    private static string Key(string key) => CacheKeyPrefixes.Key(CacheKeyPrefixes.Output, key);
 
-    private static string Tag(string tag) => KeySpace.Key(KeySpace.OutputTag, tag);
+    private static string Tag(string tag) => CacheKeyPrefixes.Key(CacheKeyPrefixes.OutputTag, tag);
 }

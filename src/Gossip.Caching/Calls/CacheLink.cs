@@ -52,7 +52,7 @@ internal sealed class CacheLink
 
     public CancellationToken Superseded => _superseded.Token;
 
-    public Partition PartitionOf(string key) => Table.Partitions[KeySpace.PartitionOf(key)];
+    public Partition PartitionOf(string key) => Table.Partitions[CacheKeyPrefixes.PartitionOf(key)];
 
     public CacheRequest CreateRequest(Operation operation, string key) => new(operation, Table.Id, [CacheItem.Removal(key)]);
 

@@ -16,7 +16,7 @@ internal sealed class RecentRemovals(TimeProvider time)
     private long _periodStart = time.GetTimestamp();
 
     /// <summary>Whether a write is the removal of a key that can have local copies.</summary>
-    public static bool Concerns(in CacheItem item) => item is { Key: [KeySpace.Hybrid, ..], Value: null };
+    public static bool Concerns(in CacheItem item) => item is { Key: [CacheKeyPrefixes.Hybrid, ..], Value: null };
 
     /// <param name="key">The application's key.</param>
     /// <param name="stamp">The stamp of its removal.</param>

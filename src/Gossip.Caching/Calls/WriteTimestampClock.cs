@@ -11,7 +11,7 @@ internal sealed class WriteTimestampClock(MembershipManager manager, EntryTable 
 
     /// <summary>A member's low bits are its slot. A non-member has none, so it hashes its generation into the numbers above the slots.</summary>
     public void SetGeneration(ulong generation) =>
-        _nonMemberSuffix = PartitionTable.MaxMembers + (long)(KeySpace.Mix(generation) % (Step - PartitionTable.MaxMembers));
+        _nonMemberSuffix = PartitionTable.MaxMembers + (long)(CacheKeyPrefixes.Mix(generation) % (Step - PartitionTable.MaxMembers));
 
     public long Next(long after)
     {

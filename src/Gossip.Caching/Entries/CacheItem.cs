@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.Caching;
 
 /// <summary>A key with its value, as it is written, handed over and read. Its times are durations, so the nodes' clocks need not agree.</summary>
-/// <param name="Key">The key, which begins with a letter of <see cref="KeySpace"/>.</param>
+/// <param name="Key">The key, which begins with a letter of <see cref="CacheKeyPrefixes"/>.</param>
 /// <param name="Value">The value. Null for a removal.</param>
 [WireMessage]
 internal readonly partial record struct CacheItem([Field(1)] string Key, [Field(2)] ReadOnlyMemory<byte>? Value)

@@ -41,8 +41,8 @@ internal sealed class EntryBudget(long maxBytes, long maxPageBytes)
     {
         var list = entry.Key[0] switch
         {
-            KeySpace.Output or KeySpace.OutputTag => _pages,
-            KeySpace.Distributed => _sessions,
+            CacheKeyPrefixes.Output or CacheKeyPrefixes.OutputTag => _pages,
+            CacheKeyPrefixes.Distributed => _sessions,
             _ => _computed,
         };
         if (entry.Used < list.Last?.Value.Used)

@@ -94,7 +94,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
     {
         lock (_gate)
         {
-            var (since, hasSeenAllWrites) = _journal.FindSplitPoint(sender, KeySpace.PartitionOf(item.Key));
+            var (since, hasSeenAllWrites) = _journal.FindSplitPoint(sender, CacheKeyPrefixes.PartitionOf(item.Key));
             if (IsWrittenSince(item, since))
             {
                 return KeyHistory.Written;
@@ -153,7 +153,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
             foreach (ref readonly var item in items)
             {
                 _journal.OnWrite(item.Key);
-                if (KeySpace.IsTag(item.Key))
+                if (CacheKeyPrefixes.IsTag(item.Key))
                 {
                     foreach (var tagged in _tagged.GetValueOrDefault(item.Key)?.ToArray() ?? [])
                     {
@@ -205,7 +205,7 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
                 return Outcome.Outdated;
             }
 
-            if (item.Key[0] == KeySpace.Distributed)
+            if (item.Key[0] == CacheKeyPrefixes.Distributed)
             {
                 _journal.OnWrite(item.Key); // only a merge fills such a key, and a later merge must carry it on
             }
@@ -322,9 +322,10 @@ internal sealed class EntryTable(EntryBudget budget, TimeProvider time)
         return entry.ToItem(now) with { Age = age };
     }
 
-    private static int Slot(string key) => (int)(KeySpace.Hash(key) % ForgottenSlots) + (key[0] == KeySpace.Distributed ? ForgottenSlots : 0);
+    private static int Slot(string key) => (int)(CacheKeyPrefixes.Hash(key) % ForgottenSlots) + (key[0] == CacheKeyPrefixes.Distributed ? ForgottenSlots : 0);
 
-    private Dictionary<string, CacheEntry> HomeOf(string key) => _partitions[KeySpace.IsTag(key) ? PartitionTable.Size : KeySpace.PartitionOf(key)];
+    private Dictionary<string, CacheEntry> HomeOf(string key) =>
+        _partitions[CacheKeyPrefixes.IsTag(key) ? PartitionTable.Size : CacheKeyPrefixes.PartitionOf(key)];
 
     private CacheEntry? Find(string key) => HomeOf(key).TryGetValue(key, out var entry) ? entry : null;
 

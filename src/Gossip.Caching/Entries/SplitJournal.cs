@@ -81,7 +81,7 @@ internal sealed class SplitJournal
 
         if (member is not null)
         {
-            NoteMissedPartitions(table!, member);
+            RecordMissedPartitions(table!, member);
         }
 
         _table = table;
@@ -107,7 +107,7 @@ internal sealed class SplitJournal
         return (departure.Position, _missedAt[partition] < departure.Table);
     }
 
-    private void NoteMissedPartitions(PartitionTable table, CacheMember member)
+    private void RecordMissedPartitions(PartitionTable table, CacheMember member)
     {
         for (var i = 0; i < _missedAt.Length; i++)
         {

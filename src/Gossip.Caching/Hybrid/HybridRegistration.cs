@@ -16,7 +16,7 @@ internal static class HybridRegistration
     public static void Add(IServiceCollection services)
     {
         services.AddHybridCache(); // for its options and serializers
-        services.TryAddSingleton(static provider => new LocalCopies(
+        services.TryAddSingleton(static provider => new HybridLocalCache(
             provider.GetRequiredService<ClusterCache>(),
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<IOptions<GossipCacheOptions>>().Value,
@@ -46,8 +46,8 @@ internal static class HybridRegistration
 
     private static GossipHybridCache Create(IServiceProvider provider, HybridCacheOptions options) => new(
         provider.GetRequiredService<ClusterCache>(),
-        provider.GetRequiredService<LocalCopies>(),
-        new HybridValues(provider, provider.GetRequiredService<TimeProvider>(), Logger(provider)),
+        provider.GetRequiredService<HybridLocalCache>(),
+        new HybridValueSerializer(provider, provider.GetRequiredService<TimeProvider>(), Logger(provider)),
         options,
         Logger(provider));
 

@@ -32,7 +32,7 @@ internal static class CacheHealth
         return names.Length == 0 ? null : $"These nodes are slow or not responding: {names}. Run 'gossip doctor' to find the cause.";
     }
 
-    private static string NamesOf(IEnumerable<Peer> peers) => string.Join(", ", peers.Select(static peer => peer.Node.Id.DisplayName));
+    private static string NamesOf(IEnumerable<CachePeer> peers) => string.Join(", ", peers.Select(static peer => peer.Node.Id.DisplayName));
 
     private static HealthCheckResult Of(CacheMembership membership)
     {

@@ -78,15 +78,16 @@ internal sealed class MembershipManager(
 
     private TimeSpan Now => time.GetElapsedTime(_zero);
 
-    /// <summary>Begins to take part, or does so anew after the node has rejoined its cluster.</summary>
+    /// <summary>Begins to take part, or does so again after the node has rejoined its cluster.</summary>
     public void Join(ClusterMember self)
     {
         lock (_gate)
         {
             if (_membership?.Self != self.Instance)
             {
-                var machine = KeySpace.Hash(self.Endpoint.HasSocket ? $"{self.Address.Address}" : $"{self.Id}") | 1;
-                _membership = new CacheMembership(self.Instance, KeySpace.Hash(application), options.Copies, options.AllowStaleValues) { Machine = machine };
+                var machine = CacheKeyPrefixes.Hash(self.Endpoint.HasSocket ? $"{self.Address.Address}" : $"{self.Id}") | 1;
+                _membership =
+                    new CacheMembership(self.Instance, CacheKeyPrefixes.Hash(application), options.Copies, options.AllowStaleValues) { Machine = machine };
             }
         }
     }

@@ -29,7 +29,7 @@ internal static class MergeRule
     public static (bool HasWrites, int Members, long Weight, ulong OldestMember) Rank(PartitionTable table, long weight) =>
         (weight > 0, table.Members.Length, weight, table.Members[0].Id);
 
-    public static MergeDecision Judge(LocalCache ours, PartitionTable theirs, Peer peer, TimeSpan now)
+    public static MergeDecision Evaluate(LocalCache ours, PartitionTable theirs, CachePeer peer, TimeSpan now)
     {
         var isPeerServing = peer.Status.HasLease && now - peer.Status.Echo < CacheTiming.Lease;
         var isAtLeastAsNew = theirs.Origin == ours.Table.Origin && theirs.Number >= ours.Table.Number;
@@ -50,15 +50,15 @@ internal static class MergeRule
             }
         }
 
-        return isPeerServing && LeadsOtherCache(ours.Table, theirs, peer) ? JudgeOtherCache(ours, theirs, peer) : MergeDecision.Stay;
+        return isPeerServing && LeadsOtherCache(ours.Table, theirs, peer) ? EvaluateOtherCache(ours, theirs, peer) : MergeDecision.Stay;
     }
 
     /// <summary>Whether the peer is the oldest member of a cache that shares no member with ours.</summary>
-    private static bool LeadsOtherCache(PartitionTable ours, PartitionTable theirs, Peer peer) =>
+    private static bool LeadsOtherCache(PartitionTable ours, PartitionTable theirs, CachePeer peer) =>
         theirs.Members[0].Id == peer.Status.MemberId && !theirs.Members.Any(member => ours.Has(member.Id));
 
     /// <summary>Of two serving caches, only the oldest members compare ranks. Weights only grow, so a stale status cannot make both yield.</summary>
-    private static MergeDecision JudgeOtherCache(LocalCache ours, PartitionTable theirs, Peer peer)
+    private static MergeDecision EvaluateOtherCache(LocalCache ours, PartitionTable theirs, CachePeer peer)
     {
         var mayDecide = ours.HasLease ? ours.Table.Members[0] == ours.Own : ours.IsCutOff;
         var isOutranked = Rank(theirs, peer.Status.Weight).CompareTo(Rank(ours.Table, ours.Weight)) > 0;

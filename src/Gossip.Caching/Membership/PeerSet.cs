@@ -3,11 +3,11 @@ namespace Gossip.Caching;
 /// <summary>The other nodes that run this application's cache, whether they are members of its table or not.</summary>
 internal sealed class PeerSet(NodeInstance self, bool allowsStaleValues)
 {
-    private readonly Dictionary<NodeInstance, Peer> _peers = [];
+    private readonly Dictionary<NodeInstance, CachePeer> _peers = [];
 
     public NodeInstance Self => self;
 
-    public IEnumerable<Peer> All => _peers.Values;
+    public IEnumerable<CachePeer> All => _peers.Values;
 
     /// <summary>Whether gossip knows no other node, with or without a cache.</summary>
     public bool IsAlone { get; set; }
@@ -20,11 +20,11 @@ internal sealed class PeerSet(NodeInstance self, bool allowsStaleValues)
     /// <summary>Whether an empty cache must not begin here, because a node beyond reach may serve the old one.</summary>
     public bool ForbidsNewCache => !allowsStaleValues && All.Any(static peer => peer.IsMissing);
 
-    public Peer GetOrAdd(NodeInstance node)
+    public CachePeer GetOrAdd(NodeInstance node)
     {
         if (!_peers.TryGetValue(node, out var peer))
         {
-            peer = new Peer(node);
+            peer = new CachePeer(node);
             _peers.Add(node, peer);
         }
 
@@ -32,7 +32,7 @@ internal sealed class PeerSet(NodeInstance self, bool allowsStaleValues)
     }
 
     /// <summary>Takes gossip's view, and forgets the nodes that are gone. Members of the table stay, because quorums count them.</summary>
-    public void Refresh(TimeSpan now, IEnumerable<NodeInstance> announced, Func<NodeInstance, Presence> presenceOf, PartitionTable? table)
+    public void Refresh(TimeSpan now, IEnumerable<NodeInstance> announced, Func<NodeInstance, GossipPresence> presenceOf, PartitionTable? table)
     {
         foreach (var node in announced.Union(_peers.Keys).ToList())
         {
@@ -46,7 +46,7 @@ internal sealed class PeerSet(NodeInstance self, bool allowsStaleValues)
         }
     }
 
-    /// <summary>Notes that this node can use the cache of a table. Silent nodes that the table does not list have no part in it.</summary>
+    /// <summary>Records that this node can use the cache of a table. Silent nodes that the table does not list have no part in it.</summary>
     public void OnAvailable(PartitionTable table)
     {
         foreach (var peer in All)

@@ -30,7 +30,7 @@ internal sealed class SplitMerger(MembershipManager manager, EntryTable entries,
         }
     }
 
-    private static bool HasLocalCopies(CacheItem item) => item.Key[0] is KeySpace.Hybrid or KeySpace.HybridTag;
+    private static bool HasLocalCopies(CacheItem item) => item.Key[0] is CacheKeyPrefixes.Hybrid or CacheKeyPrefixes.HybridTag;
 
     private async Task MergeAsync(UnmergedWrites unmerged, CancellationToken stopping)
     {

@@ -42,7 +42,7 @@ internal static class TableDiscovery
         return peer.HasEnded || IsSearching(peer);
     }
 
-    private static bool AllowsBootstrap(Peer peer, ulong ownId, int outageHeartbeats)
+    private static bool AllowsBootstrap(CachePeer peer, ulong ownId, int outageHeartbeats)
     {
         if (peer.IsReachable)
         {
@@ -53,5 +53,5 @@ internal static class TableDiscovery
         return outageHeartbeats == CacheTiming.GiveUpHeartbeats || !peer.IsPresent;
     }
 
-    private static bool IsSearching(Peer peer) => peer.IsReachable && peer.Status.TableId == 0;
+    private static bool IsSearching(CachePeer peer) => peer.IsReachable && peer.Status.TableId == 0;
 }

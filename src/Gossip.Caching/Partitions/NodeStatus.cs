@@ -38,10 +38,10 @@ internal sealed partial record NodeStatus
     public long Promised { get; init; }
 
     [Field(9)]
-    public Proposal? Proposed { get; init; }
+    public PartitionTableProposal? Proposed { get; init; }
 
     [Field(10)]
-    public Proposal? Accepted { get; init; }
+    public PartitionTableProposal? Accepted { get; init; }
 
     /// <summary>The members of its table that the sender finds slow or silent.</summary>
     [Field(11)]
@@ -86,4 +86,4 @@ internal sealed partial record NodeStatus
 }
 
 [WireMessage]
-internal sealed partial record Proposal([Field(1, Max = CacheWire.Large)] long Ballot, [Field(2)] PartitionTable Table);
+internal sealed partial record PartitionTableProposal([Field(1, Max = CacheWire.Large)] long Ballot, [Field(2)] PartitionTable Table);

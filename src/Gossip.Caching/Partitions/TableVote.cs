@@ -10,15 +10,15 @@ internal sealed class TableVote(QuorumView quorum)
     private int _idleHeartbeats;
 
     /// <summary>The proposal of the promised ballot. This member accepts it once the members that it removes have no lease.</summary>
-    private Proposal? _pending;
+    private PartitionTableProposal? _pending;
 
     public QuorumView Quorum => quorum;
 
     public long Promised { get; private set; }
 
-    public Proposal? Proposed { get; private set; }
+    public PartitionTableProposal? Proposed { get; private set; }
 
-    public Proposal? Accepted { get; private set; }
+    public PartitionTableProposal? Accepted { get; private set; }
 
     /// <summary>A ballot is a round and the slot of its proposer, so no two members use the same ballot.</summary>
     private long Round => Promised / PartitionTable.MaxMembers;
@@ -104,11 +104,11 @@ internal sealed class TableVote(QuorumView quorum)
     /// <summary>Phase 2a. A table that a member has accepted may already be chosen, so it takes the place of this member's plan.</summary>
     private void Propose(List<NodeStatus> statuses, Func<PartitionTable?> plan)
     {
-        var accepted = statuses.Select(static status => status.Accepted).Append(Accepted).OfType<Proposal>();
+        var accepted = statuses.Select(static status => status.Accepted).Append(Accepted).OfType<PartitionTableProposal>();
         var next = accepted.MaxBy(static proposal => proposal.Ballot)?.Table ?? CreateSuccessor(plan());
         if (next is not null)
         {
-            Proposed = new Proposal(Promised, next);
+            Proposed = new PartitionTableProposal(Promised, next);
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed class TableVote(QuorumView quorum)
 
     private ulong FindPromisers() => quorum.Own.Bit | quorum.Reporting(status => status.Promised == Promised);
 
-    private Proposal? FindProposal(List<NodeStatus> statuses) =>
+    private PartitionTableProposal? FindProposal(List<NodeStatus> statuses) =>
         statuses.Select(static status => status.Proposed ?? status.Accepted).FirstOrDefault(proposal => proposal?.Ballot == Promised);
 
     private PartitionTable? CreateSuccessor(PartitionTable? plan)
@@ -154,7 +154,7 @@ internal sealed class TableVote(QuorumView quorum)
             return null;
         }
 
-        var id = KeySpace.Mix(quorum.Table.Id + (ulong)Promised) | 1; // never 0, which stands for no table
+        var id = CacheKeyPrefixes.Mix(quorum.Table.Id + (ulong)Promised) | 1; // never 0, which stands for no table
         return (plan ?? quorum.Table) with { Number = quorum.Table.Number + 1, Id = id };
     }
 }

@@ -54,7 +54,7 @@ internal sealed record Batch(long Session, long Number, List<Frame> Frames)
 }
 
 /// <summary>The one byte of the reply to a <see cref="Batch"/>.</summary>
-internal enum Receipt : byte
+internal enum BatchAck : byte
 {
     /// <summary>The batch was applied. A reply says so by <see cref="Current"/> or <see cref="Outdated"/>.</summary>
     Applied = 1,

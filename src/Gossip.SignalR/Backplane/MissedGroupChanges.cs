@@ -12,10 +12,10 @@ internal sealed class MissedGroupChanges
     private readonly Dictionary<(string Hub, string Connection, string Group), long> _removals = [];
     private long _count;
 
-    /// <summary>Notes a member that is gone, with the changes that it has not confirmed.</summary>
+    /// <summary>Records a member that is gone, with the changes that it has not confirmed.</summary>
     public void OnAbsent(NodeInstance member, List<byte[]> requests) => _absent[member] = (_count, requests);
 
-    /// <summary>Notes a change of a connection that no present member has. Returns false if a removal finds no room.</summary>
+    /// <summary>Records a change of a connection that no present member has. Returns false if a removal finds no room.</summary>
     public bool TryAdd(Frame change)
     {
         var key = (change.Hub, change.Id, change.Names[0]);

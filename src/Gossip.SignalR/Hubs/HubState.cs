@@ -25,7 +25,7 @@ internal sealed class HubState
     /// <summary>The protocols that clients of this hub have used, on any node.</summary>
     public IReadOnlyList<string> Protocols { get; private set; } = [];
 
-    public Invocations Invocations { get; } = new();
+    public PendingInvocations Invocations { get; } = new();
 
     /// <inheritdoc cref="ConnectionDirectory.Find(FrameKind, string)"/>
     public Connection[][] Find(FrameKind kind, string name)
@@ -39,7 +39,7 @@ internal sealed class HubState
     public Connection? Find(string id) => Find(FrameKind.ToConnections, id) is [[var connection]] ? connection : null;
 
     /// <summary>Registers a call, unless its connection has just closed.</summary>
-    public bool TryOpen(string id, Invocation invocation)
+    public bool TryOpen(string id, ClientInvocation invocation)
     {
         lock (_backplane.Gate)
         {
@@ -60,7 +60,7 @@ internal sealed class HubState
                 Invocations.Take(frame.Names[0])?.Answer.TrySetResult(result);
                 return Task.CompletedTask;
             case FrameKind.Invoke when Find(frame.Id) is { Client: not null } connection
-                && TryOpen(frame.Names[0], new Invocation(connection, typeof(RawResult)) { Caller = from }):
+                && TryOpen(frame.Names[0], new ClientInvocation(connection, typeof(RawResult)) { Caller = from }):
                 return ForwardAsync(frame with { Kind = FrameKind.ToConnections, Names = [frame.Id] });
             case FrameKind.Result or FrameKind.Invoke:
                 return Task.CompletedTask; // the caller has stopped waiting, or will learn that the connection has closed
@@ -75,7 +75,7 @@ internal sealed class HubState
         var excluded = frame.Excluded.ToHashSet(StringComparer.Ordinal);
         var sizes = frame.Message.DistinctBy(static one => one.ProtocolName, StringComparer.Ordinal)
             .ToDictionary(static one => one.ProtocolName, static one => one.Serialized.Length, StringComparer.Ordinal);
-        List<LateWrite> late = [];
+        List<SlowClientWrite> late = [];
         foreach (var name in frame.Names)
         {
             foreach (var connection in Array.Find(Find(frame.Kind, name), static node => node[0].Client is not null) ?? [])
@@ -89,7 +89,7 @@ internal sealed class HubState
                 var write = connection.Client!.ForwardAsync(message, size);
                 if (!write.IsCompleted)
                 {
-                    late.Add(new LateWrite(connection.Client, write));
+                    late.Add(new SlowClientWrite(connection.Client, write));
                 }
             }
         }

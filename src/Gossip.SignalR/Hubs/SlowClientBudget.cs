@@ -15,7 +15,7 @@ internal sealed class SlowClientBudget(TimeProvider time)
 
     /// <summary>Counts a message until its writes end. Above the limit, it disconnects the clients that are furthest behind.</summary>
     /// <returns>A task that waits only if all messages are younger than <see cref="LocalClient.WriteTimeout"/>. Then the senders are too fast.</returns>
-    public async Task AddAsync(int size, List<LateWrite> writes)
+    public async Task AddAsync(int size, List<SlowClientWrite> writes)
     {
         _ = CountAsync(new Entry(size + ((long)writes.Count * BytesPerWrite), time.GetTimestamp(), writes));
         while (FindOldestIfFull() is { } oldest)
@@ -68,11 +68,11 @@ internal sealed class SlowClientBudget(TimeProvider time)
         }
     }
 
-    private sealed record Entry(long Bytes, long AddedAt, List<LateWrite> Writes)
+    private sealed record Entry(long Bytes, long AddedAt, List<SlowClientWrite> Writes)
     {
         public Task Written { get; } = Task.WhenAll(Writes.Select(static write => write.Ended));
     }
 }
 
 /// <summary>The write of a message to a client that is far behind.</summary>
-internal readonly record struct LateWrite(LocalClient Client, Task Ended);
+internal readonly record struct SlowClientWrite(LocalClient Client, Task Ended);

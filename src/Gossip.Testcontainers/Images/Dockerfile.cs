@@ -19,21 +19,21 @@ internal sealed class Dockerfile
 
     /// <param name="name">The image's name. As a label, it keeps parallel builds from sharing a layer that one of them could remove.</param>
     /// <param name="baseImage">The base image.</param>
-    /// <param name="facts">The project.</param>
+    /// <param name="properties">The project.</param>
     /// <param name="launcher">What starts the project.</param>
-    public Dockerfile(string name, string baseImage, ProjectProperties facts, Launcher launcher)
+    public Dockerfile(string name, string baseImage, ProjectProperties properties, LaunchCommand launcher)
     {
         // Tests put their own files into /app, so the folder moves only for a command that may name it.
-        var folder = facts.HasOwnCommand && facts.Property("ContainerWorkingDirectory") is { Length: > 0 } named ? named.TrimEnd('/') : "/app";
-        var user = facts.Property("ContainerUser");
+        var folder = properties.HasOwnCommand && properties.Property("ContainerWorkingDirectory") is { Length: > 0 } named ? named.TrimEnd('/') : "/app";
+        var user = properties.Property("ContainerUser");
         var ownership = int.TryParse(user, CultureInfo.InvariantCulture, out _) ? $"--chown={user}:0 " : ""; // the SDK does not look a name up
         Add($"FROM {baseImage}");
         Add($"LABEL {Label}={name}");
         Add($"COPY {ownership}{ToJson([$"{OutputFolder}/", $"{folder}/"])}");
         Add($"WORKDIR {folder}/");
-        AddPairs("ENV", facts.Items("ContainerEnvironmentVariable"), facts.Items("ContainerEnvironmentVariable", "Value"));
-        AddPairs("LABEL", facts.Items("ContainerLabel"), facts.Items("ContainerLabel", "Value"));
-        foreach (var (port, type) in facts.Items("ContainerPort").Zip(facts.Items("ContainerPort", "Type")))
+        AddPairs("ENV", properties.Items("ContainerEnvironmentVariable"), properties.Items("ContainerEnvironmentVariable", "Value"));
+        AddPairs("LABEL", properties.Items("ContainerLabel"), properties.Items("ContainerLabel", "Value"));
+        foreach (var (port, type) in properties.Items("ContainerPort").Zip(properties.Items("ContainerPort", "Type")))
         {
             Add($"EXPOSE {port}/{(type.Length > 0 ? type : "tcp")}");
         }
@@ -43,10 +43,10 @@ internal sealed class Dockerfile
             Add($"USER {user}");
         }
 
-        string[] program = launcher == Launcher.SelfContained
-            ? [$"{folder}/{facts.Property("AssemblyName")}"]
-            : ["dotnet", $"{folder}/{facts.Property("TargetFileName")}"];
-        AddCommand(facts, facts.Items("ContainerAppCommand") is [_, ..] own ? own : program);
+        string[] program = launcher == LaunchCommand.SelfContained
+            ? [$"{folder}/{properties.Property("AssemblyName")}"]
+            : ["dotnet", $"{folder}/{properties.Property("TargetFileName")}"];
+        AddCommand(properties, properties.Items("ContainerAppCommand") is [_, ..] own ? own : program);
     }
 
     /// <summary>The build's arguments. They carry the project's values, which can have characters that a Dockerfile cannot.</summary>
@@ -75,12 +75,12 @@ internal sealed class Dockerfile
         }
     }
 
-    private void AddCommand(ProjectProperties facts, string[] program)
+    private void AddCommand(ProjectProperties properties, string[] program)
     {
-        string[] application = [.. program, .. facts.Items("ContainerAppCommandArgs")];
-        var entrypoint = facts.Items("ContainerEntrypoint");
-        var arguments = facts.Items("ContainerDefaultArgs");
-        switch (facts.Property("ContainerAppCommandInstruction"))
+        string[] application = [.. program, .. properties.Items("ContainerAppCommandArgs")];
+        var entrypoint = properties.Items("ContainerEntrypoint");
+        var arguments = properties.Items("ContainerDefaultArgs");
+        switch (properties.Property("ContainerAppCommandInstruction"))
         {
             case "DefaultArgs":
             case "" when entrypoint.Length > 0:
@@ -95,7 +95,7 @@ internal sealed class Dockerfile
 
         if (entrypoint.Length > 0)
         {
-            Add($"ENTRYPOINT {ToJson([.. entrypoint, .. facts.Items("ContainerEntrypointArgs")])}");
+            Add($"ENTRYPOINT {ToJson([.. entrypoint, .. properties.Items("ContainerEntrypointArgs")])}");
         }
 
         if (arguments.Length > 0)

@@ -26,29 +26,29 @@ internal static class ProjectImage
 
     public static async Task<string> BuildAsync(DockerEngine engine, string project, string? baseImage, CancellationToken cancellationToken)
     {
-        var (image, facts) = await BuildAsync(engine, project, baseImage, Launcher.Dotnet, cancellationToken).ConfigureAwait(false);
+        var (image, properties) = await BuildAsync(engine, project, baseImage, LaunchCommand.Dotnet, cancellationToken).ConfigureAwait(false);
         var hasRuntime = await engine.HasProgramAsync(image, "dotnet", cancellationToken).ConfigureAwait(false);
-        if (hasRuntime && !facts.HasOwnCommand)
+        if (hasRuntime && !properties.HasOwnCommand)
         {
             return image;
         }
 
-        var launcher = hasRuntime ? Launcher.Executable : Launcher.SelfContained;
-        baseImage ??= facts.Property("ContainerBaseImage");
+        var launcher = hasRuntime ? LaunchCommand.Executable : LaunchCommand.SelfContained;
+        baseImage ??= properties.Property("ContainerBaseImage");
         (image, _) = await BuildAsync(engine, project, baseImage, launcher, cancellationToken).ConfigureAwait(false);
         return image;
     }
 
     private static async Task<(string Image, ProjectProperties Facts)> BuildAsync(
-        DockerEngine engine, string project, string? baseImage, Launcher launcher, CancellationToken cancellationToken)
+        DockerEngine engine, string project, string? baseImage, LaunchCommand launcher, CancellationToken cancellationToken)
     {
         var context = Directory.CreateTempSubdirectory("gossip-image-");
         try
         {
             var output = context.CreateSubdirectory(Dockerfile.OutputFolder).FullName;
-            var facts = await PublishedProject.CopyAsync(project, launcher, output, cancellationToken).ConfigureAwait(false);
+            var properties = await PublishedProject.CopyAsync(project, launcher, output, cancellationToken).ConfigureAwait(false);
             var name = DockerEngine.NewName();
-            var dockerfile = new Dockerfile(name, baseImage ?? facts.Property("ContainerBaseImage"), facts, launcher);
+            var dockerfile = new Dockerfile(name, baseImage ?? properties.Property("ContainerBaseImage"), properties, launcher);
             await File.WriteAllTextAsync(Path.Combine(context.FullName, "Dockerfile"), dockerfile.ToString(), cancellationToken).ConfigureAwait(false);
 
             using var creation = new CreationToken(cancellationToken);
@@ -63,7 +63,7 @@ internal static class ProjectImage
             await image.CreateAsync(creation.Token).ConfigureAwait(false);
             removal.IsBuilt = true;
             cancellationToken.ThrowIfCancellationRequested();
-            return (name, facts);
+            return (name, properties);
         }
         finally
         {

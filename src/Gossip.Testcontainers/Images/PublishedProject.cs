@@ -6,7 +6,7 @@ using System.Text.Json;
 namespace Gossip.Testcontainers;
 
 /// <summary>What starts a published project.</summary>
-internal enum Launcher
+internal enum LaunchCommand
 {
     /// <summary>The base image's <c>dotnet</c>. The output runs there, whatever the test's machine is.</summary>
     Dotnet,
@@ -19,7 +19,7 @@ internal enum Launcher
 }
 
 /// <summary>The output of <c>dotnet publish</c>. It serves all clusters of the test process, until the project changes.</summary>
-internal sealed class PublishedProject(FileStream archive, ProjectProperties facts, ProjectSources sources)
+internal sealed class PublishedProject(FileStream archive, ProjectProperties properties, ProjectSources sources)
 {
     /// <summary>The SDK's error for a project with several target frameworks.</summary>
     private const string NoFrameworkChosen = "NETSDK1129";
@@ -27,19 +27,19 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
     /// <summary>Builds share the folders bin and obj, so parallel tests take turns.</summary>
     private static readonly SemaphoreSlim Turn = new(1);
 
-    private static readonly Dictionary<(string Project, Launcher Launcher), PublishedProject> Cache = [];
+    private static readonly Dictionary<(string Project, LaunchCommand Launcher), PublishedProject> Cache = [];
 
     /// <summary>These need the tools of the target machine, or would push an image. Orleans supports neither trimming nor native AOT.</summary>
     private static readonly string[] TurnedOff = ["PublishSingleFile", "PublishReadyToRun", "PublishTrimmed", "PublishAot", "EnableSdkContainerSupport"];
 
     private FileStream Archive => archive;
 
-    private ProjectProperties Facts => facts;
+    private ProjectProperties Properties => properties;
 
     private ProjectSources Sources => sources;
 
     /// <summary>Puts the project's output into an existing folder.</summary>
-    public static async Task<ProjectProperties> CopyAsync(string project, Launcher launcher, string folder, CancellationToken cancellationToken)
+    public static async Task<ProjectProperties> CopyAsync(string project, LaunchCommand launcher, string folder, CancellationToken cancellationToken)
     {
         await Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
@@ -55,7 +55,7 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
             Cache[(project, launcher)] = published;
             published.Archive.Position = 0;
             await TarFile.ExtractToDirectoryAsync(published.Archive, folder, overwriteFiles: true, cancellationToken).ConfigureAwait(false);
-            return published.Facts;
+            return published.Properties;
         }
         finally
         {
@@ -63,7 +63,7 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
         }
     }
 
-    private static async Task<PublishedProject> PublishAsync(string project, Launcher launcher, CancellationToken cancellationToken)
+    private static async Task<PublishedProject> PublishAsync(string project, LaunchCommand launcher, CancellationToken cancellationToken)
     {
         var work = Directory.CreateTempSubdirectory("gossip-publish-");
         try
@@ -76,12 +76,12 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
                     static property => $"-p:{property}=false"),
                 .. await DescribeAsync(launcher, project, cancellationToken).ConfigureAwait(false),
             ];
-            var publish = Sdk.Describe("publish", project, arguments);
+            var publish = DotnetCli.Describe("publish", project, arguments);
             ProjectSources.Record(publish, work);
             await RunPublishAsync(project, publish, cancellationToken).ConfigureAwait(false);
-            var facts = new ProjectProperties(JsonElement.Parse(await File.ReadAllTextAsync(answer, cancellationToken).ConfigureAwait(false)));
+            var properties = new ProjectProperties(JsonElement.Parse(await File.ReadAllTextAsync(answer, cancellationToken).ConfigureAwait(false)));
             var sources = new ProjectSources(work);
-            return new PublishedProject(Pack(output), facts, sources);
+            return new PublishedProject(Pack(output), properties, sources);
         }
         finally
         {
@@ -89,10 +89,10 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
         }
     }
 
-    private static async Task<string[]> DescribeAsync(Launcher launcher, string project, CancellationToken cancellationToken)
+    private static async Task<string[]> DescribeAsync(LaunchCommand launcher, string project, CancellationToken cancellationToken)
     {
         string[] dependent = ["-p:SelfContained=false", "-p:PublishSelfContained=false"];
-        if (launcher == Launcher.Dotnet)
+        if (launcher == LaunchCommand.Dotnet)
         {
             return [.. dependent, "-p:UseAppHost=false"];
         }
@@ -100,7 +100,7 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
         var named = await ReadAsync(project, "RuntimeIdentifier", cancellationToken).ConfigureAwait(false);
         var architecture = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "x64";
         var runtime = named.StartsWith("linux", StringComparison.Ordinal) ? named : $"linux-{architecture}";
-        return launcher == Launcher.Executable ? [.. dependent, "--runtime", runtime] : ["--self-contained", "-p:UseAppHost=true", "--runtime", runtime];
+        return launcher == LaunchCommand.Executable ? [.. dependent, "--runtime", runtime] : ["--self-contained", "-p:UseAppHost=true", "--runtime", runtime];
     }
 
     /// <summary>Of several target frameworks, it takes that of the test, or else the last one.</summary>
@@ -108,7 +108,7 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
     {
         try
         {
-            await Sdk.RunAsync(publish, cancellationToken).ConfigureAwait(false);
+            await DotnetCli.RunAsync(publish, cancellationToken).ConfigureAwait(false);
         }
         catch (SiloClusterException e) when (e.Message.Contains(NoFrameworkChosen, StringComparison.Ordinal))
         {
@@ -117,14 +117,14 @@ internal sealed class PublishedProject(FileStream archive, ProjectProperties fac
             var own = FormattableString.Invariant($"net{Environment.Version.Major}.0");
             var framework = frameworks.Contains(own, StringComparer.Ordinal) ? own : frameworks[^1];
             publish.ArgumentList.Add($"--framework={framework}");
-            await Sdk.RunAsync(publish, cancellationToken).ConfigureAwait(false);
+            await DotnetCli.RunAsync(publish, cancellationToken).ConfigureAwait(false);
         }
     }
 
     private static async Task<string> ReadAsync(string project, string property, CancellationToken cancellationToken)
     {
-        var query = Sdk.Describe("msbuild", project, ["-p:Configuration=Release", $"-getProperty:{property}"]);
-        var value = await Sdk.RunAsync(query, cancellationToken).ConfigureAwait(false);
+        var query = DotnetCli.Describe("msbuild", project, ["-p:Configuration=Release", $"-getProperty:{property}"]);
+        var value = await DotnetCli.RunAsync(query, cancellationToken).ConfigureAwait(false);
         return value.Trim();
     }
 

@@ -20,7 +20,7 @@ internal sealed class CommandTarget(string name, GossipNode node, ClusterMember 
     public static Argument<string> CreateArgument() =>
         new("NAME") { Description = "The silo: its name, its address or its node, as `gossip silos` shows them" };
 
-    public static async Task<CommandTarget> FindAsync(Call call, string name)
+    public static async Task<CommandTarget> FindAsync(VerbContext call, string name)
     {
         var node = await call.JoinForTableAsync();
         var member = await SiloFinder.FindAsync(call, node, name);

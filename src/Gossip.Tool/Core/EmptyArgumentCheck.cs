@@ -10,7 +10,7 @@ internal static class EmptyArgumentCheck
     private static readonly string[] Readers = ["list", "watch", "export", CompletionVerb.CompleteCommand];
 
     /// <summary>The arguments that are data.</summary>
-    private static readonly string[] Data = [Content.ArgumentName, MisspeltOptions.CommandArgument];
+    private static readonly string[] Data = [MessageContent.ArgumentName, MisspeltOptions.CommandArgument];
 
     /// <summary>Describes the first such word, or returns null.</summary>
     public static string? Find(ParseResult parsed)

@@ -8,7 +8,7 @@ internal sealed class LockWaitWarning : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly Task _watching;
 
-    public LockWaitWarning(Call call, GossipLocks locks, string name) => _watching = WatchAsync(call, locks, name, _end.Token);
+    public LockWaitWarning(VerbContext call, GossipLocks locks, string name) => _watching = WatchAsync(call, locks, name, _end.Token);
 
     /// <summary>Ends the notice. It may be called again. Other errors than a missing majority are left to the wait itself.</summary>
     public async ValueTask DisposeAsync()
@@ -21,7 +21,7 @@ internal sealed class LockWaitWarning : IAsyncDisposable
         }
     }
 
-    private static async Task WatchAsync(Call call, GossipLocks locks, string name, CancellationToken end)
+    private static async Task WatchAsync(VerbContext call, GossipLocks locks, string name, CancellationToken end)
     {
         try
         {

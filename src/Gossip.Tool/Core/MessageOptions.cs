@@ -25,21 +25,21 @@ internal sealed class MessageOptions
         }
     }
 
-    public SendOptions ForSend(Call call) => new()
+    public SendOptions ForSend(VerbContext call) => new()
     {
         Headers = Headers(call),
         Timeout = call.Timeout,
         Delivery = _bestEffort is not null && call.Get(_bestEffort) ? Delivery.BestEffort : Delivery.Reliable,
     };
 
-    public RequestOptions ForRequest(Call call) => new() { Headers = Headers(call), Timeout = call.Timeout };
+    public RequestOptions ForRequest(VerbContext call) => new() { Headers = Headers(call), Timeout = call.Timeout };
 
-    private Dictionary<string, string>? Headers(Call call) =>
-        call.Get(_headers) is { Length: > 0 } headers ? headers.Select(Pairs.Split).ToDictionary(StringComparer.Ordinal) : null;
+    private Dictionary<string, string>? Headers(VerbContext call) =>
+        call.Get(_headers) is { Length: > 0 } headers ? headers.Select(KeyValueArguments.Split).ToDictionary(StringComparer.Ordinal) : null;
 }
 
 /// <summary>Arguments of the form NAME=VALUE.</summary>
-internal static class Pairs
+internal static class KeyValueArguments
 {
     public static KeyValuePair<string, string> Split(string text) => text.IndexOf('=', StringComparison.Ordinal) is > 0 and var end
         ? new(text[..end].Trim(), text[(end + 1)..])

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Gossip.Tool;
 
 /// <summary>Prints the messages that a verb receives. A message counts as handled only when it was written.</summary>
-internal sealed class MessagePrinter(Call call, PrintOptions options)
+internal sealed class MessagePrinter(VerbContext call, PrintOptions options)
 {
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -26,7 +26,7 @@ internal sealed class MessagePrinter(Call call, PrintOptions options)
 
             try
             {
-                Received.Print(call, context, call.Get(options.Raw) || (_limit == 1 && call.Output.IsBinary));
+                PrintedMessage.Print(call, context, call.Get(options.Raw) || (_limit == 1 && call.Output.IsBinary));
             }
             catch (IOException e)
             {

@@ -10,8 +10,8 @@ using Microsoft.Extensions.Options;
 namespace Gossip.Tool;
 
 /// <summary>
-/// Owns the gossip nodes of a verb (a subcommand). It starts them on first use, and stops them when it is disposed. Each verb has a keeper, and the verbs in
-/// <c>gossip shell</c> also share the shell's keeper.
+/// Owns the gossip nodes of a verb (a subcommand). It starts them on first use, and stops them when it is disposed. Each verb has a provider, and the verbs in
+/// <c>gossip shell</c> also share the shell's provider.
 /// </summary>
 /// <param name="settings">The definitions of the command-line options that configure the node.</param>
 /// <param name="parsed">The parsed command line.</param>
@@ -28,15 +28,15 @@ internal sealed class NodeProvider(NodeSettings settings, ParseResult parsed, Te
     private readonly Lazy<LocalSilo?> _localSilo = new(() => LocalSilo.Find(settings.ReadApplication(parsed)));
     private GossipNode? _client;
     private bool _shellHasMember;
-    private NameSource? _names;
+    private ClusterNameSource? _names;
 
     /// <summary>The name of the cluster, once a node has started.</summary>
     public string ClusterName { get; private set; } = "";
 
-    /// <summary>The member that this keeper has started, or null if there is none.</summary>
+    /// <summary>The member that this provider has started, or null if there is none.</summary>
     public GossipNode? Member { get; private set; }
 
-    /// <summary>Cancelled when a node of this keeper accepts a request to leave. The verb must then end, which stops the node.</summary>
+    /// <summary>Cancelled when a node of this provider accepts a request to leave. The verb must then end, which stops the node.</summary>
     public CancellationToken LeaveRequested => _lifetime.ApplicationStopping;
 
     /// <summary>Whether the settings or this machine's listeners show a silo that takes its gossip address from Orleans.</summary>
@@ -47,14 +47,14 @@ internal sealed class NodeProvider(NodeSettings settings, ParseResult parsed, Te
 
     public LocalSilo? LocalSilo => _localSilo.Value;
 
-    private NameSource Names => _names ??= SiloSettings.ListNameSources(ReadApplicationConfiguration())[0];
+    private ClusterNameSource Names => _names ??= SiloSettings.ListNameSources(ReadApplicationConfiguration())[0];
 
-    /// <summary>Creates a keeper for a single command of a shell. Call it on the shell's keeper.</summary>
+    /// <summary>Creates a provider for a single command of a shell. Call it on the shell's provider.</summary>
     /// <param name="ownTimeout">The command's own timeout, or null to use the shell's.</param>
     public NodeProvider CreateForShellCommand(TimeSpan? ownTimeout) =>
         new(settings, parsed, log, ownTimeout ?? timeout) { _shellHasMember = Member is not null, _names = _names };
 
-    /// <summary>Gets a node that is connected to the cluster: this keeper's member if it has one, otherwise a client.</summary>
+    /// <summary>Gets a node that is connected to the cluster: this provider's member if it has one, otherwise a client.</summary>
     /// <exception cref="ToolException">No member was reached.</exception>
     public async Task<GossipNode> GetConnectedNodeAsync(CancellationToken cancellationToken)
     {
@@ -67,7 +67,7 @@ internal sealed class NodeProvider(NodeSettings settings, ParseResult parsed, Te
         return MemberHelpers.SeesOthers(_client) ? _client : throw NoMemberReachedError();
     }
 
-    /// <summary>Starts this keeper's client with options of its own, and returns it.</summary>
+    /// <summary>Starts this provider's client with options of its own, and returns it.</summary>
     /// <exception cref="ToolException">No member was reached.</exception>
     public async Task<GossipNode> StartClientAsync(Action<GossipOptions> configure, CancellationToken cancellationToken)
     {
@@ -101,7 +101,7 @@ internal sealed class NodeProvider(NodeSettings settings, ParseResult parsed, Te
             }
 
             configure(options);
-            OwnAddress.ReachSeeds(options);
+            ToolAddressSelector.ReachSeeds(options);
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed class NodeProvider(NodeSettings settings, ParseResult parsed, Te
             return;
         }
 
-        if (OverridesSeeds || LocalSilo is not null || OwnAddress.HasRemoteSeed(options))
+        if (OverridesSeeds || LocalSilo is not null || ToolAddressSelector.HasRemoteSeed(options))
         {
             options.Seeds.Clear(); // the tool's own client checks them
             options.SeedsListAllNodes = false;
@@ -182,14 +182,14 @@ internal sealed class NodeProvider(NodeSettings settings, ParseResult parsed, Te
     }
 
     /// <summary>A seed must have refused the names, so that a silent seed does not cost its timeout twice. Guessed ports log no refusal.</summary>
-    private bool IsWorthTrying(NameSource names, GossipOptions tried)
+    private bool IsWorthTrying(ClusterNameSource names, GossipOptions tried)
     {
-        if (names == Names || (names == NameSource.SiloDefault && tried.ServiceId.Length > 0))
+        if (names == Names || (names == ClusterNameSource.SiloDefault && tried.ServiceId.Length > 0))
         {
             return false;
         }
 
-        var refusal = names == NameSource.SiloDefault ? $"its ServiceId is '{SiloSettings.DefaultServiceId}'" : "belongs to another cluster";
+        var refusal = names == ClusterNameSource.SiloDefault ? $"its ServiceId is '{SiloSettings.DefaultServiceId}'" : "belongs to another cluster";
         return tried is { Seeds.Count: 0, SeedsFile: null } || _logger.Problems.Any(problem => problem.Contains(refusal, StringComparison.Ordinal));
     }
 
@@ -212,7 +212,7 @@ internal sealed class NodeProvider(NodeSettings settings, ParseResult parsed, Te
             .AddGossip(options =>
             {
                 settings.Apply(parsed, options);
-                if (Names == NameSource.SiloDefault)
+                if (Names == ClusterNameSource.SiloDefault)
                 {
                     options.ServiceId = SiloSettings.DefaultServiceId;
                 }

@@ -52,12 +52,12 @@ internal sealed class NodeSettings
     public IEnumerable<Option> All => [_config, _seeds, _cluster, _options];
 
     /// <summary>Reads the configuration as a host does: the file, then the environment, then the command line.</summary>
-    public IConfiguration Read(ParseResult parsed, NameSource names)
+    public IConfiguration Read(ParseResult parsed, ClusterNameSource names)
     {
         var application = ReadApplication(parsed);
         return new ConfigurationBuilder()
             .AddConfiguration(application)
-            .AddInMemoryCollection(names == NameSource.Host ? [] : SiloSettings.Read(application))
+            .AddInMemoryCollection(names == ClusterNameSource.Host ? [] : SiloSettings.Read(application))
             .AddInMemoryCollection(Overrides(parsed))
             .Build();
     }

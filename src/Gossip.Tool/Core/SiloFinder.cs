@@ -2,10 +2,10 @@ using Gossip.Silos;
 
 namespace Gossip.Tool;
 
-/// <summary>Finds the node of a living silo by a name that <c>gossip silos</c> or <c>gossip members</c> shows.</summary>
+/// <summary>Finds the node of a live silo by a name that <c>gossip silos</c> or <c>gossip members</c> shows.</summary>
 internal static class SiloFinder
 {
-    public static async Task<ClusterMember> FindAsync(Call call, GossipNode node, string text)
+    public static async Task<ClusterMember> FindAsync(VerbContext call, GossipNode node, string text)
     {
         try
         {
@@ -25,7 +25,7 @@ internal static class SiloFinder
 
     /// <summary>Reads the silos of the cluster's own table.</summary>
     /// <exception cref="TableUnavailableException">The voters do not answer.</exception>
-    public static async Task<List<SiloEntry>> ReadRowsAsync(Call call, GossipNode node)
+    public static async Task<List<SiloEntry>> ReadRowsAsync(VerbContext call, GossipNode node)
     {
         if (await TableVerb.AreSilosWithoutStoreAsync(call, node))
         {
@@ -44,7 +44,7 @@ internal static class SiloFinder
         return [.. SiloMembers.WithCordons(silos, living)];
     }
 
-    private static ClusterMember? Find(Call call, GossipNode node, List<SiloEntry> rows, string text)
+    private static ClusterMember? Find(VerbContext call, GossipNode node, List<SiloEntry> rows, string text)
     {
         var silos = List(rows, node.View);
         var named = silos.FindAll(silo => silo.Address == text); // first, because a silo could choose another one's address as its name
@@ -69,7 +69,7 @@ internal static class SiloFinder
     }
 
     /// <summary>A text can be both the name of a node and another silo's <see cref="SiloEntry.SiloName"/>. The node comes first.</summary>
-    private static List<SiloEntry> FindByName(Call call, List<SiloEntry> silos, string text)
+    private static List<SiloEntry> FindByName(VerbContext call, List<SiloEntry> silos, string text)
     {
         var named = silos.FindAll(silo => silo.Name == text || silo.Node == text || SiloMembers.EndpointOf(silo.Address) == text);
         var namesakes = silos.FindAll(silo => silo.SiloName == text && !named.Contains(silo));

@@ -31,19 +31,19 @@ internal static class SiloSettings
         IsOfOrleans(application) && !NamesOtherProvider(application) ? application.GetSection(SectionName) : null;
 
     /// <summary>Gets the names that the application's node may have, the most likely first. Beside another provider, only a host's node needs seeds.</summary>
-    public static NameSource[] ListNameSources(IConfiguration application)
+    public static ClusterNameSource[] ListNameSources(IConfiguration application)
     {
         if (!IsOfOrleans(application))
         {
-            return [NameSource.Host, NameSource.SiloDefault];
+            return [ClusterNameSource.Host, ClusterNameSource.SiloDefault];
         }
 
         if (!NamesOtherProvider(application))
         {
-            return [NameSource.Silo, NameSource.SiloDefault];
+            return [ClusterNameSource.Silo, ClusterNameSource.SiloDefault];
         }
 
-        return HasSeeds(application) ? [NameSource.Host, NameSource.Silo] : [NameSource.Silo, NameSource.Host];
+        return HasSeeds(application) ? [ClusterNameSource.Host, ClusterNameSource.Silo] : [ClusterNameSource.Silo, ClusterNameSource.Host];
     }
 
     /// <summary>Gets the silo's settings, with their keys moved to the section <c>Gossip</c>. The section of another provider is left out.</summary>

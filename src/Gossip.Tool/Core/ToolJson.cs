@@ -34,7 +34,7 @@ namespace Gossip.Tool;
 [JsonSerializable(typeof(PrefixDeleted))]
 [JsonSerializable(typeof(PrintedRow))]
 [JsonSerializable(typeof(PublishedTarget))]
-[JsonSerializable(typeof(Received))]
+[JsonSerializable(typeof(PrintedMessage))]
 [JsonSerializable(typeof(RecoverVerb.Copy))]
 [JsonSerializable(typeof(RecoverVerb.Recovered))]
 [JsonSerializable(typeof(InitVerb.Created))]

@@ -19,7 +19,7 @@ internal sealed class Verb : Command
     /// <param name="description">A one-line description for the help.</param>
     /// <param name="run">Runs the command, and returns the exit code.</param>
     /// <param name="examples">Complete command lines for the help.</param>
-    public Verb(string name, string description, Func<Call, Task<int>> run, params IReadOnlyList<string> examples)
+    public Verb(string name, string description, Func<VerbContext, Task<int>> run, params IReadOnlyList<string> examples)
         : base(name, description)
     {
         Examples = examples;
@@ -29,13 +29,13 @@ internal sealed class Verb : Command
     /// <summary>Complete command lines for the help. Tests parse them.</summary>
     public IReadOnlyList<string> Examples { get; } = [];
 
-    private static async Task<int> RunAsync(ParseResult parsed, Func<Call, Task<int>> run, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(ParseResult parsed, Func<VerbContext, Task<int>> run, CancellationToken cancellationToken)
     {
         var invocation = (ToolInvocation)parsed.InvocationConfiguration;
         var timeout = parsed.GetValue(CommonOptions.Timeout);
         await using var ownNodes = invocation.Shell?.Nodes.CreateForShellCommand(timeout)
             ?? new NodeProvider(invocation.Settings, parsed, parsed.GetValue(CommonOptions.Verbose) ? invocation.Terminal.Error : null, timeout);
-        await using var call = new Call(parsed, invocation, ownNodes, cancellationToken);
+        await using var call = new VerbContext(parsed, invocation, ownNodes, cancellationToken);
         try
         {
             return await run(call);

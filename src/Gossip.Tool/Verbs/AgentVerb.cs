@@ -46,9 +46,9 @@ internal sealed class AgentVerb
         };
     }
 
-    private async Task<int> RunAsync(Call call)
+    private async Task<int> RunAsync(VerbContext call)
     {
-        var subscriptions = (call.Get(_onTopic) ?? []).Select(Pairs.Split).ToList();
+        var subscriptions = (call.Get(_onTopic) ?? []).Select(KeyValueArguments.Split).ToList();
         var runner = call.CreateRunner(_grace);
         using var leaving = call.OwnNodes.LeaveRequested.Register(() => call.Invocation.Interrupts.Receive(PosixSignal.SIGINT));
         var node = await call.OwnNodes.StartMemberAsync(options => Configure(call, options), created => AddHandlers(call, runner, created), call.Token);
@@ -64,7 +64,7 @@ internal sealed class AgentVerb
         }
     }
 
-    private async Task ServeAsync(Call call, JobRunner runner, GossipNode node, List<KeyValuePair<string, string>> subscriptions)
+    private async Task ServeAsync(VerbContext call, JobRunner runner, GossipNode node, List<KeyValuePair<string, string>> subscriptions)
     {
         foreach (var (pattern, command) in subscriptions)
         {
@@ -98,7 +98,7 @@ internal sealed class AgentVerb
         await call.WaitForCancellationAsync();
     }
 
-    private void Configure(Call call, GossipOptions options)
+    private void Configure(VerbContext call, GossipOptions options)
     {
         options.AllowUpdates |= call.Get(_allowChanges);
         options.AllowLeaveRequests = call.Get(_allowLeave);
@@ -107,13 +107,13 @@ internal sealed class AgentVerb
             options.Tags.Add(tag);
         }
 
-        foreach (var (key, value) in (call.Get(_meta) ?? []).Select(Pairs.Split))
+        foreach (var (key, value) in (call.Get(_meta) ?? []).Select(KeyValueArguments.Split))
         {
             options.Metadata[key] = value;
         }
     }
 
-    private void AddHandlers(Call call, JobRunner runner, GossipNode node)
+    private void AddHandlers(VerbContext call, JobRunner runner, GossipNode node)
     {
         var handlerOptions = new HandlerOptions { MaxConcurrency = Concurrency };
         foreach (var (type, command) in (call.Get(_onMessage) ?? []).Select(ParseTypeAndCommand))
@@ -136,16 +136,17 @@ internal sealed class AgentVerb
     /// </summary>
     private static MessagePayload ToReply(byte[] output, MessagePayload request, bool isRaw)
     {
-        var reply = Content.Encode(output);
+        var reply = MessageContent.Encode(output);
         var isOneLine = reply.Kind == PayloadKind.Text && output.Length > 0 && Array.IndexOf(output, (byte)'\n') == output.Length - 1;
         return isOneLine && !isRaw && request.Encoded.Span is not [.., (byte)'\n'] ? MessagePayload.FromText(reply.ReadText().TrimEnd('\r', '\n')) : reply;
     }
 
-    private static async ValueTask HandleAsync(Call call, JobRunner runner, string command, MessageContext context, CancellationToken cancellationToken) =>
+    private static async ValueTask HandleAsync(
+        VerbContext call, JobRunner runner, string command, MessageContext context, CancellationToken cancellationToken) =>
         await ExecuteAsync(call, runner, command, context, cancellationToken);
 
     private static async ValueTask HandleThrottledAsync(
-        Call call, JobRunner runner, string command, SemaphoreSlim semaphore, MessageContext context, CancellationToken cancellationToken)
+        VerbContext call, JobRunner runner, string command, SemaphoreSlim semaphore, MessageContext context, CancellationToken cancellationToken)
     {
         await semaphore.WaitAsync(cancellationToken);
         try
@@ -159,13 +160,14 @@ internal sealed class AgentVerb
     }
 
     /// <summary>Runs the command of a handler. If the command fails, the handler throws, so the sender learns of the failure.</summary>
-    private static async Task<byte[]> ExecuteAsync(Call call, JobRunner runner, string command, MessageContext context, CancellationToken cancellationToken)
+    private static async Task<byte[]> ExecuteAsync(
+        VerbContext call, JobRunner runner, string command, MessageContext context, CancellationToken cancellationToken)
     {
         var variables = Variables(
             context.Sender.Id,
             ("GOSSIP_TYPE", context.Type.ToString(CultureInfo.InvariantCulture)),
             ("GOSSIP_TOPIC", SanitizeForShell(UntrustedText.Clean(context.Topic))));
-        var (exitCode, bytes) = await runner.RunShellAsync(command, Content.ToBytes(context.Payload), variables, cancellationToken);
+        var (exitCode, bytes) = await runner.RunShellAsync(command, MessageContent.ToBytes(context.Payload), variables, cancellationToken);
         var output = Encoding.UTF8.GetString(bytes);
         call.Output.Line(
             new AgentCommandEnded(context.Created, context.Sender.Id, context.Type, context.Topic, command, exitCode, output),
@@ -200,7 +202,7 @@ internal sealed class AgentVerb
 
     private static (int Type, string Command) ParseTypeAndCommand(string text)
     {
-        var (type, command) = Pairs.Split(text);
+        var (type, command) = KeyValueArguments.Split(text);
         return (MessageType.Find(type) ?? throw new ToolException(ExitCode.Usage, MessageType.Refusal(type)), command);
     }
 }

@@ -23,7 +23,7 @@ internal static class BackupVerbs
             file, prefix,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             await using var output = call.Get(file) == StandardStream ? OpenStandard(call, call.Terminal.OpenBinaryOutput, "output") : null;
             var store = (await call.JoinForTableAsync()).Store;
@@ -52,7 +52,7 @@ internal static class BackupVerbs
             file, prefix, overwrite,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             await using var input = await OpenInputAsync(call, call.Get(file));
             var store = (await call.JoinForTableAsync()).Store;
@@ -78,7 +78,7 @@ internal static class BackupVerbs
             file,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             await using var input = await OpenInputAsync(call, call.Get(file));
             var backup = await StoreBackup.VerifyAsync(input, call.Token);
@@ -129,7 +129,7 @@ internal static class BackupVerbs
         _ => error.Message.TrimEnd('.'),
     };
 
-    private static async Task<Stream> OpenInputAsync(Call call, string path)
+    private static async Task<Stream> OpenInputAsync(VerbContext call, string path)
     {
         if (path == StandardStream)
         {
@@ -149,7 +149,7 @@ internal static class BackupVerbs
         return file;
     }
 
-    private static Stream OpenStandard(Call call, Func<Stream>? open, string direction) =>
+    private static Stream OpenStandard(VerbContext call, Func<Stream>? open, string direction) =>
         call.Invocation.Shell is not null ? throw new ToolException(ExitCode.Usage, $"The shell uses standard {direction} itself. Name a file.")
         : open?.Invoke() ?? throw new ToolException(
             ExitCode.Usage,

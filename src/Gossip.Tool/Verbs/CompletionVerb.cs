@@ -48,7 +48,7 @@ internal static class CompletionVerb
             shell,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             await call.Terminal.Output.WriteLineAsync(call.Get(shell) switch { "bash" => Bash, "zsh" => Zsh, _ => PowerShell });
             return ExitCode.Success;
@@ -66,7 +66,7 @@ internal static class CompletionVerb
             Arguments = { position, line },
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             foreach (var word in GetCompletions(root, call.Get(line), call.Get(position)))
             {

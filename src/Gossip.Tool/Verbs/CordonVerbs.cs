@@ -17,7 +17,7 @@ internal static class CordonVerbs
         return new Verb(verb, description, call => RunAsync(call, call.Get(name), isCordoned), $"gossip silos {verb} web-3") { name };
     }
 
-    private static async Task<int> RunAsync(Call call, string name, bool isCordoned)
+    private static async Task<int> RunAsync(VerbContext call, string name, bool isCordoned)
     {
         var silo = await CommandTarget.FindAsync(call, name);
         try

@@ -18,7 +18,7 @@ internal static class DiscardVerbs
         "gossip streams discard --subscriber invoice --yes");
 
     private static Verb Create(
-        string name, string description, StreamFilter filter, Func<Call, BacklogRequest, bool, Task<int>> run, params IReadOnlyList<string> examples)
+        string name, string description, StreamFilter filter, Func<VerbContext, BacklogRequest, bool, Task<int>> run, params IReadOnlyList<string> examples)
     {
         var confirm = new Option<bool>("--yes") { Description = "Remove the events. Without this option, they are only listed" };
         return new Verb(name, description, call => run(call, filter.ReadStream(call, BacklogVerb.List), call.Get(confirm)), examples)
@@ -31,7 +31,7 @@ internal static class DiscardVerbs
         };
     }
 
-    private static async Task<int> SkipAsync(Call call, BacklogRequest request, bool isConfirmed)
+    private static async Task<int> SkipAsync(VerbContext call, BacklogRequest request, bool isConfirmed)
     {
         var found = await StreamsVerb.AskAsync(call, request);
         var rows = found.Streams.Where(static row => row.Subscriber is not null).DistinctBy(static row => (row.Provider, row.Subscriber)).ToList();
@@ -66,7 +66,7 @@ internal static class DiscardVerbs
         return await StreamsVerb.ReportFailuresAsync(call, removed);
     }
 
-    private static async Task<int> DiscardAsync(Call call, BacklogRequest request, bool isConfirmed)
+    private static async Task<int> DiscardAsync(VerbContext call, BacklogRequest request, bool isConfirmed)
     {
         if (request is { Namespace: null, Subscriber: null })
         {

@@ -15,7 +15,7 @@ internal static class DoctorVerb
         "gossip doctor --config /etc/app/appsettings.json",
         "gossip doctor --seed 10.0.0.4 --json");
 
-    private static async Task<int> RunAsync(Call call)
+    private static async Task<int> RunAsync(VerbContext call)
     {
         var hasProblem = false;
         try
@@ -30,14 +30,14 @@ internal static class DoctorVerb
             // The check of the spelling has named each mistyped key, with its file.
             foreach (var failure in e.Failures.Where(static failure => !failure.EndsWith(UnknownKey.Cure, StringComparison.Ordinal)))
             {
-                Print(new("options", Verdict.Problem, failure));
+                Print(new("options", Severity.Problem, failure));
             }
 
             return ExitCode.Usage;
         }
         catch (ConfigurationFileException e)
         {
-            Print(new("options", Verdict.Problem, e.Message));
+            Print(new("options", Severity.Problem, e.Message));
             return ExitCode.Usage;
         }
 
@@ -45,12 +45,12 @@ internal static class DoctorVerb
 
         void Print(Finding finding)
         {
-            hasProblem |= finding.Verdict == Verdict.Problem;
+            hasProblem |= finding.Verdict == Severity.Problem;
             call.Output.Line(finding, finding.ToString());
         }
     }
 
-    private static async IAsyncEnumerable<Finding> ExamineAsync(Call call)
+    private static async IAsyncEnumerable<Finding> ExamineAsync(VerbContext call)
     {
         // The spelling comes first, because a misspelled key is often the reason why the options are invalid.
         foreach (var finding in SpellingCheck.Run(call.Nodes.ReadApplicationConfiguration()))
@@ -76,7 +76,7 @@ internal static class DoctorVerb
         {
             yield return new(
                 "names",
-                Verdict.Note,
+                Severity.Note,
                 $"The members' ClusterName is '{accepted.ClusterName}', and their ServiceId is '{accepted.ServiceId}'. Other nodes need both to join.");
         }
 
@@ -101,7 +101,7 @@ internal static class DoctorVerb
         }
     }
 
-    private static async IAsyncEnumerable<Finding> ExamineClusterAsync(Call call, GossipNode node, GossipOptions options)
+    private static async IAsyncEnumerable<Finding> ExamineClusterAsync(VerbContext call, GossipNode node, GossipOptions options)
     {
         foreach (var finding in await MemberCheck.RunAsync(node, options, call.Timeout, call.Token))
         {

@@ -31,7 +31,7 @@ internal static class DrainVerb
         };
     }
 
-    private static async Task<int> RunAsync(Call call, string name, TimeSpan? timeLimit)
+    private static async Task<int> RunAsync(VerbContext call, string name, TimeSpan? timeLimit)
     {
         if (timeLimit is not { } limit || limit > LongestLimit)
         {
@@ -48,7 +48,7 @@ internal static class DrainVerb
                 $"The time limit has expired, and the silo '{name}' has not responded. Run `gossip silos` to see its state.");
     }
 
-    private static async Task<int> DrainAsync(Call call, string name, CancellationToken end)
+    private static async Task<int> DrainAsync(VerbContext call, string name, CancellationToken end)
     {
         var silo = await CommandTarget.FindAsync(call, name);
         if (end.IsCancellationRequested)
@@ -71,7 +71,7 @@ internal static class DrainVerb
     }
 
     /// <summary>Returns the result, or the last progress if the time limit has ended the drain.</summary>
-    private static async Task<SiloCommandReply> FollowAsync(Call call, CommandTarget silo, CancellationToken end)
+    private static async Task<SiloCommandReply> FollowAsync(VerbContext call, CommandTarget silo, CancellationToken end)
     {
         var progress = new SiloCommandReply(IsRunning: true);
         try
@@ -124,7 +124,7 @@ internal static class DrainVerb
 
     private static long Sum(GrainRow[] rows) => rows.Sum(static row => (long)row.Count);
 
-    private static void PrintRows(Call call, GrainRow[] rows, string why)
+    private static void PrintRows(VerbContext call, GrainRow[] rows, string why)
     {
         if (rows.Length > 0)
         {

@@ -13,7 +13,7 @@ internal static class ExplainVerb
             name,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = await call.JoinAsync();
             var member = call.FindMember(node, call.Get(name));

@@ -20,7 +20,7 @@ internal static class HandleVerb
             types, tags, printing.Count, printing.Raw,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             List<IDisposable> handlers = [];
             List<string> addedTags = [];

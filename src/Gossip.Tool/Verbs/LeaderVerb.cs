@@ -36,7 +36,7 @@ internal static class LeaderVerb
             name, command, watch, allowChanges, grace,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var locks = (call.Get(allowChanges)
                 ? await call.OwnNodes.StartClientAsync(static options => options.AllowUpdates = true, call.Token)
@@ -68,7 +68,7 @@ internal static class LeaderVerb
     }
 
     /// <summary>Runs the program in each term of this node, until it ends by itself or the tool gets a signal.</summary>
-    private static async Task<int> LeadAsync(Call call, GossipLocks locks, string name, string[] program, JobRunner runner)
+    private static async Task<int> LeadAsync(VerbContext call, GossipLocks locks, string name, string[] program, JobRunner runner)
     {
         int? exitCode = null;
         await using var notice = new LockWaitWarning(call, locks, name);

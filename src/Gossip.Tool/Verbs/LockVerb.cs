@@ -34,7 +34,7 @@ internal static class LockVerb
             name, command, permits, shared, wait, grace,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var locks = (await call.JoinForTableAsync()).Locks;
             if (call.Get(name) is not { } lockName)
@@ -62,7 +62,7 @@ internal static class LockVerb
         }
     }
 
-    private static async Task<GossipLock?> AcquireAsync(Call call, GossipLocks locks, string name, TimeSpan? wait, LockOptions options)
+    private static async Task<GossipLock?> AcquireAsync(VerbContext call, GossipLocks locks, string name, TimeSpan? wait, LockOptions options)
     {
         await using var notice = wait <= call.Timeout ? null : new LockWaitWarning(call, locks, name); // a short wait ends with the same reason
         return await locks.TryAcquireAsync(name, wait ?? Timeout.InfiniteTimeSpan, options, call.Token);

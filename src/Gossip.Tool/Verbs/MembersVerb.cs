@@ -23,7 +23,7 @@ internal static class MembersVerb
             filter, present, watch,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var expression = call.Get(filter) is { } text ? TagExpression.Parse(text) : null;
             var node = await call.JoinAsync();

@@ -19,7 +19,7 @@ internal static class MetaVerb
             key,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var view = (await call.JoinAsync()).View;
             var found = view.WithMetadata(call.Get(key))
@@ -41,8 +41,8 @@ internal static class MetaVerb
         return new Verb(
             "set",
             "Set metadata of the tool's own member, or of a node that allows remote changes.",
-            call => NodeChange.ApplyAsync(call, call.Get(node), update =>
-                Array.ForEach([.. call.Get(pairs).Select(Pairs.Split)], pair => update.Set(pair.Key, Value(pair.Key, pair.Value)))),
+            call => NodeMetadataEditor.ApplyAsync(call, call.Get(node), update =>
+                Array.ForEach([.. call.Get(pairs).Select(KeyValueArguments.Split)], pair => update.Set(pair.Key, Value(pair.Key, pair.Value)))),
             "gossip meta set load=0.25 zone=b --node 8b1c")
         {
             pairs, node,
@@ -56,7 +56,7 @@ internal static class MetaVerb
         return new Verb(
             "delete",
             "Delete metadata.",
-            call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(keys), key => update.Delete(key))),
+            call => NodeMetadataEditor.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(keys), key => update.Delete(key))),
             "gossip meta delete load --node 8b1c")
         {
             keys, node,

@@ -14,7 +14,7 @@ internal static class OperatorVerbs
         var name = NodeArgument();
         return new Verb("forget", "Remove a dead member from all member lists now, instead of after a day.", RunAsync, "gossip forget web-3") { name };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = await call.JoinAsync();
             var member = call.FindMember(node, call.Get(name));
@@ -44,7 +44,7 @@ internal static class OperatorVerbs
             name,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = await call.JoinAsync();
             var member = call.FindMember(node, call.Get(name));
@@ -77,7 +77,7 @@ internal static class OperatorVerbs
             name, to,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = await call.JoinForTableAsync();
             var election = call.Get(name);
@@ -118,7 +118,7 @@ internal static class OperatorVerbs
     private static Argument<string> NodeArgument() => new("NODE") { Description = "The member: its name, its address, or the first characters of its id" };
 
     /// <summary>Waits for the effect of a request that a node has accepted.</summary>
-    private static async Task<T> WaitAsync<T>(Call call, Func<CancellationToken, Task<T>> wait, string otherwise)
+    private static async Task<T> WaitAsync<T>(VerbContext call, Func<CancellationToken, Task<T>> wait, string otherwise)
     {
         var limit = call.Timeout > MinWorkTimeout ? call.Timeout : MinWorkTimeout;
         using var timeout = new CancellationTokenSource(limit, TimeProvider.System);

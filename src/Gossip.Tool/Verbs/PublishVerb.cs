@@ -13,7 +13,7 @@ internal static class PublishVerb
             Description = "The number of the message type, for subscribers that expect a .NET type",
             DefaultValueFactory = static _ => MessageTypeNumber.FirstUser,
         };
-        var content = new Content();
+        var content = new MessageContent();
         var options = new MessageOptions(allowBestEffort: true);
         var verb = new Verb(
             "publish",
@@ -28,7 +28,7 @@ internal static class PublishVerb
         options.AddTo(verb);
         return verb;
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var payload = await content.ReadAsync(call);
             var node = await call.JoinAsync();

@@ -25,7 +25,7 @@ internal static class RecoverVerb
         };
     }
 
-    private static async Task<int> RunAsync(Call call, bool isConfirmed, bool isLocksOnly)
+    private static async Task<int> RunAsync(VerbContext call, bool isConfirmed, bool isLocksOnly)
     {
         var client = isConfirmed ? await call.OwnNodes.GetNodeAsync(call.Token) : await call.JoinForTableAsync();
         if (await HasStoreAsync(call, client))
@@ -44,7 +44,7 @@ internal static class RecoverVerb
     }
 
     /// <summary>A new client may still be learning of the table, so it gets the time of one read before a recovery is called needless.</summary>
-    private static async Task<bool> HasStoreAsync(Call call, GossipNode client)
+    private static async Task<bool> HasStoreAsync(VerbContext call, GossipNode client)
     {
         if (await TableVerb.AreSilosWithoutStoreAsync(call, client))
         {
@@ -54,7 +54,7 @@ internal static class RecoverVerb
         return !await TableVerb.AreSilosWithoutStoreAsync(call, client) || await TableVerb.DoMembersExpectTableAsync(call, client);
     }
 
-    private static async Task<int> SurveyAsync(Call call, bool isLocksOnly)
+    private static async Task<int> SurveyAsync(VerbContext call, bool isLocksOnly)
     {
         var node = await call.JoinForTableAsync();
         List<Copy> copies = [];
@@ -82,7 +82,7 @@ internal static class RecoverVerb
         }
 
         Print(call, copies);
-        TellLags(call, status);
+        PrintLags(call, status);
         call.Output.Hint(
             "The first copy of each is the latest. A node with zeros has no copy, and may keep running. "
             + "Make sure that the voters that are not listed are stopped, and stay stopped. Then add --yes to recover.");
@@ -96,7 +96,7 @@ internal static class RecoverVerb
     }
 
     /// <summary>Says what the surviving copies lack, as far as their coordinator has announced it.</summary>
-    private static void TellLags(Call call, TableStatus status)
+    private static void PrintLags(VerbContext call, TableStatus status)
     {
         foreach (var (name, register) in new[] { ("table", status), ("store", status.Coordination) })
         {
@@ -107,7 +107,7 @@ internal static class RecoverVerb
         }
     }
 
-    private static void Print(Call call, List<Copy> copies) =>
+    private static void Print(VerbContext call, List<Copy> copies) =>
         call.Output.Table<Copy>(
             copies,
             new("NODE", static copy => copy.Node.DisplayName),
@@ -121,7 +121,7 @@ internal static class RecoverVerb
     private static bool HasVersion(Copy copy) => copy.Version < int.MaxValue;
 
     /// <summary>The tool's node has the only vote of a successor until a member takes it over. So an end in between needs a second recovery.</summary>
-    private static async Task<int> RecoverOrAdviseAsync(Call call, bool isLocksOnly)
+    private static async Task<int> RecoverOrAdviseAsync(VerbContext call, bool isLocksOnly)
     {
         try
         {
@@ -134,9 +134,9 @@ internal static class RecoverVerb
         }
     }
 
-    private static async Task<int> RecoverAsync(Call call, bool isLocksOnly)
+    private static async Task<int> RecoverAsync(VerbContext call, bool isLocksOnly)
     {
-        var node = await ToolVoter.StartAsync(call, static _ => { });
+        var node = await TemporaryVoter.StartAsync(call, static _ => { });
         if (isLocksOnly)
         {
             await OpenLockStoreAsync(call, node);
@@ -172,18 +172,18 @@ internal static class RecoverVerb
                 lockStore is null ? null : $"The locks and the store were recovered as {lockStore.Successor}.",
             }.OfType<string>());
 
-        TellLags(call, before);
-        var errors = await ToolVoter.HandOverAsync(call, node, isLocksOnly);
+        PrintLags(call, before);
+        var errors = await TemporaryVoter.HandOverAsync(call, node, isLocksOnly);
         if ((errors.Table ?? (failure is null ? errors.LockStore : null)) is { } error)
         {
-            throw new ToolException(ExitCode.Unavailable, $"{ToolVoter.NotHandedOver} {RunAgain} {error} {failure}".TrimEnd());
+            throw new ToolException(ExitCode.Unavailable, $"{TemporaryVoter.NotHandedOver} {RunAgain} {error} {failure}".TrimEnd());
         }
 
         return failure is null ? ExitCode.Success : throw new ToolException(ExitCode.Failed, failure);
     }
 
     /// <summary>Makes the node find the lock store. A read does that, if gossip does not show a voter.</summary>
-    private static async Task OpenLockStoreAsync(Call call, GossipNode node)
+    private static async Task OpenLockStoreAsync(VerbContext call, GossipNode node)
     {
         if (await node.GetCoordinationStatusAsync(call.Token) is { } status && status.Voters.Any(static voter => voter.State == TableVoterState.Serving))
         {
@@ -201,7 +201,7 @@ internal static class RecoverVerb
     /// Retries a recovery, or a listing of the surviving copies, until the timeout. Both are refused while the tool's newly started node is still learning
     /// which table exists and which voters are lost.
     /// </summary>
-    private static async Task<T> RetryAsync<T>(Call call, Func<Task<T>> operation)
+    private static async Task<T> RetryAsync<T>(VerbContext call, Func<Task<T>> operation)
     {
         var start = TimeProvider.System.GetTimestamp();
         while (true)

@@ -8,8 +8,8 @@ internal static class RequestVerb
     public static Command Create()
     {
         var type = MessageType.Argument();
-        var content = new Content();
-        var recipients = new Recipients();
+        var content = new MessageContent();
+        var recipients = new RecipientOptions();
         var options = new MessageOptions(allowBestEffort: false);
         var raw = PrintOptions.RawOption();
         var verb = new Verb(
@@ -27,7 +27,7 @@ internal static class RequestVerb
         options.AddTo(verb);
         return verb;
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var payload = await content.ReadAsync(call);
             var node = await call.JoinAsync();
@@ -40,8 +40,8 @@ internal static class RequestVerb
                 if (result.Succeeded)
                 {
                     replies++;
-                    call.Output.Data(
-                        new NodeReply(result.Target.Id, Content.ToJsonValue(result.Reply)), isRaw ? null : $"{result.Target.Id.DisplayName}  ", result.Reply);
+                    var prefix = isRaw ? null : $"{result.Target.Id.DisplayName}  ";
+                    call.Output.Data(new NodeReply(result.Target.Id, MessageContent.ToJsonValue(result.Reply)), prefix, result.Reply);
                     continue;
                 }
 

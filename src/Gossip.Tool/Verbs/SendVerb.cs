@@ -8,8 +8,8 @@ internal static class SendVerb
     public static Command Create()
     {
         var type = MessageType.Argument();
-        var content = new Content();
-        var recipients = new Recipients();
+        var content = new MessageContent();
+        var recipients = new RecipientOptions();
         var options = new MessageOptions(allowBestEffort: true);
         var verb = new Verb(
             "send",
@@ -26,7 +26,7 @@ internal static class SendVerb
         options.AddTo(verb);
         return verb;
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var payload = await content.ReadAsync(call);
             var node = await call.JoinAsync();

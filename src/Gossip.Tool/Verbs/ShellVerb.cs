@@ -19,7 +19,7 @@ internal static class ShellVerb
             isMember,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = call.Get(isMember) ? await call.Nodes.StartMemberAsync(static _ => { }, static _ => { }, call.Token) : await call.JoinAsync();
             var commands = GossipCommand.CreateRootCommand(call.Invocation.Settings, isShell: true);
@@ -44,11 +44,11 @@ internal static class ShellVerb
         }
     }
 
-    private static async Task<string?> ReadAsync(Call call, LineEditor editor)
+    private static async Task<string?> ReadAsync(VerbContext call, LineEditor editor)
     {
         if (!call.Terminal.IsInteractive)
         {
-            return (await Task.Run(() => InputLimit.OfShellLine.ReadLine(call.Terminal.Input), call.Token).WaitAsync(call.Token))?.Trim();
+            return (await Task.Run(() => BoundedInputReader.OfShellLine.ReadLine(call.Terminal.Input), call.Token).WaitAsync(call.Token))?.Trim();
         }
 
         // At the prompt, Ctrl+C clears the line. While a command is running, Ctrl+C cancels the command.
@@ -63,13 +63,13 @@ internal static class ShellVerb
         }
     }
 
-    private static async Task<int?> RunLineAsync(Call call, string line)
+    private static async Task<int?> RunLineAsync(VerbContext call, string line)
     {
         try
         {
             return line.Length == 0 || line.StartsWith('#')
                 ? null
-                : await GossipCommand.RunAsync(Words.Split(line), call.Terminal, call.Invocation.Interrupts, call, call.Token);
+                : await GossipCommand.RunAsync(CommandLineSplitter.Split(line), call.Terminal, call.Invocation.Interrupts, call, call.Token);
         }
         catch (ToolException e)
         {

@@ -15,7 +15,7 @@ internal static class SilosVerb
             DrainVerb.Create(),
         };
 
-    private static async Task<int> RunAsync(Call call)
+    private static async Task<int> RunAsync(VerbContext call)
     {
         var node = await call.JoinForTableAsync();
         var rows = await ReadRowsAsync(call, node);
@@ -23,7 +23,7 @@ internal static class SilosVerb
         return ExitCode.Success;
     }
 
-    private static async Task<List<SiloEntry>> ReadRowsAsync(Call call, GossipNode node)
+    private static async Task<List<SiloEntry>> ReadRowsAsync(VerbContext call, GossipNode node)
     {
         try
         {
@@ -41,9 +41,9 @@ internal static class SilosVerb
         }
     }
 
-    private static async Task ListAsync(Call call, GossipNode node, List<SiloEntry> rows)
+    private static async Task ListAsync(VerbContext call, GossipNode node, List<SiloEntry> rows)
     {
-        var view = await SiloWait.GetViewAsync(call, node, rows);
+        var view = await SiloDiscoveryWaiter.GetViewAsync(call, node, rows);
         var silent = await node.Messages.HostLink.FindSilentSilosAsync(call.Token);
         List<SiloEntry> silos = [.. SiloMembers.WithSilences(SiloFinder.List(rows, view), silent)];
         Print(call, silos);
@@ -62,7 +62,7 @@ internal static class SilosVerb
             return;
         }
 
-        if (!SiloWait.HasAllMembers(node, view))
+        if (!SiloDiscoveryWaiter.HasAllMembers(node, view))
         {
             // Written directly, because --json suppresses hints, and its output cannot show that a silo is missing.
             await call.Terminal.Error.WriteLineAsync("The metadata of some members has not arrived, so silos may be missing. Try a longer --timeout.");
@@ -74,7 +74,7 @@ internal static class SilosVerb
             : "These are the silos among `gossip members`. Orleans' membership table was not read, so silos without gossip are missing.");
     }
 
-    private static void Print(Call call, IEnumerable<SiloEntry> silos) => call.Output.Table<SiloEntry>(
+    private static void Print(VerbContext call, IEnumerable<SiloEntry> silos) => call.Output.Table<SiloEntry>(
         [
             .. silos.OrderBy(static silo => silo.Status == "Dead")
                 .ThenBy(static silo => silo.Node ?? silo.Name, StringComparer.Ordinal)

@@ -26,7 +26,7 @@ internal static class StoreVerb
             key,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             if (await (await call.JoinForTableAsync()).Store.Unrestricted.GetAsync(call.Get(key), call.Token) is not { } entry)
             {
@@ -41,7 +41,7 @@ internal static class StoreVerb
     private static Verb Set()
     {
         var key = Key();
-        var content = new Content();
+        var content = new MessageContent();
         var version = new Option<long?>("--if-version") { Description = "Only if the key still has this version", HelpName = "VERSION" };
         var absent = new Option<bool>("--if-absent") { Description = "Only if there is no such key" };
         var timeToLive = CommonOptions.Duration("--ttl", "Remove the key after this time");
@@ -63,9 +63,9 @@ internal static class StoreVerb
         verb.Add(allowEmpty);
         return verb;
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
-            var value = await content.ReadAsync(call, InputLimit.OfValue);
+            var value = await content.ReadAsync(call, BoundedInputReader.OfValue);
             if (value.Size == 0 && !call.Get(allowEmpty))
             {
                 throw new ToolException(ExitCode.Usage, $"{content.DescribeEmpty(call)} To store an empty value, add --allow-empty.");
@@ -88,7 +88,7 @@ internal static class StoreVerb
             key, prefix,
         };
 
-        Task<int> RunAsync(Call call) => (call.Get(key), call.Get(prefix)) switch
+        Task<int> RunAsync(VerbContext call) => (call.Get(key), call.Get(prefix)) switch
         {
             ({ } one, null) => DeleteKeyAsync(call, one),
             (null, { } start) => DeletePrefixAsync(call, start),
@@ -96,14 +96,14 @@ internal static class StoreVerb
         };
     }
 
-    private static async Task<int> DeleteKeyAsync(Call call, string key)
+    private static async Task<int> DeleteKeyAsync(VerbContext call, string key)
     {
         var isDeleted = await (await call.JoinForTableAsync()).Store.Unrestricted.DeleteAsync(key, cancellationToken: call.Token);
         call.Output.Line(new KeyDeleted(key, isDeleted), isDeleted ? "deleted" : "no such key");
         return isDeleted ? ExitCode.Success : ExitCode.Failed;
     }
 
-    private static async Task<int> DeletePrefixAsync(Call call, string prefix)
+    private static async Task<int> DeletePrefixAsync(VerbContext call, string prefix)
     {
         var store = (await call.JoinForTableAsync()).Store.Unrestricted;
         var keys = await store.EnumerateAsync(prefix, call.Token).Select(static entry => entry.Key).ToListAsync(call.Token);
@@ -126,7 +126,7 @@ internal static class StoreVerb
             key, amount,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var value = await (await call.JoinForTableAsync()).Store.Unrestricted.IncrementAsync(call.Get(key), call.Get(amount), call.Token);
             call.Output.Line(new KeyIncremented(call.Get(key), value), value.ToString(CultureInfo.InvariantCulture));
@@ -142,7 +142,7 @@ internal static class StoreVerb
             prefix,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var store = (await call.JoinForTableAsync()).Store.Unrestricted;
             await call.Output.TableAsync(store.EnumerateAsync(call.Get(prefix), call.Token).Select(Entry.Of), Columns, call.Token);
@@ -158,7 +158,7 @@ internal static class StoreVerb
             prefix,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var store = (await call.JoinForTableAsync()).Store.Unrestricted;
             await foreach (var change in store.WatchAsync(call.Get(prefix), cancellationToken: call.RunUntilCancelled()))
@@ -179,6 +179,6 @@ internal static class StoreVerb
 
     internal sealed record Entry(string Key, long? Version, object? Value)
     {
-        public static Entry Of(StoreEntry entry) => new(entry.Key, entry.Version, Content.ToJsonValue(entry.Value));
+        public static Entry Of(StoreEntry entry) => new(entry.Key, entry.Version, MessageContent.ToJsonValue(entry.Value));
     }
 }

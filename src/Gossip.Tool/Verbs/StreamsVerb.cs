@@ -34,16 +34,16 @@ internal static class StreamsVerb
     }
 
     /// <summary>Asks all silos that deliver events. The caller reports the <see cref="BacklogReply.Failures"/>.</summary>
-    public static async Task<BacklogReply> AskAsync(Call call, BacklogRequest request)
+    public static async Task<BacklogReply> AskAsync(VerbContext call, BacklogRequest request)
     {
         var node = await call.JoinAsync();
-        await SiloWait.UntilMembersAreKnownAsync(call, node);
+        await SiloDiscoveryWaiter.UntilMembersAreKnownAsync(call, node);
         var reply = await node.AskStreamReadersAsync(request, call.Timeout, call.Token);
-        if (StreamReaders.HasOldSilo(node.View))
+        if (StreamReaderMetadata.HasOldSilo(node.View))
         {
             reply.Failures = [.. reply.Failures, "Silos of version 0.14 cannot answer for their streams. Finish the rollout."];
         }
-        else if (!StreamReaders.List(node.View).Any())
+        else if (!StreamReaderMetadata.List(node.View).Any())
         {
             reply.Failures = ["No running silo has a stream provider. `gossip table status` shows whether the store has events."];
         }
@@ -52,7 +52,7 @@ internal static class StreamsVerb
     }
 
     /// <summary>Written directly, because --json suppresses hints.</summary>
-    public static async Task<int> ReportFailuresAsync(Call call, BacklogReply reply)
+    public static async Task<int> ReportFailuresAsync(VerbContext call, BacklogReply reply)
     {
         foreach (var failure in reply.Failures)
         {
@@ -62,7 +62,7 @@ internal static class StreamsVerb
         return reply.Failures.Length == 0 ? ExitCode.Success : ExitCode.Unavailable;
     }
 
-    public static void Print(Call call, BacklogReply reply)
+    public static void Print(VerbContext call, BacklogReply reply)
     {
         if (call.Output.IsJson)
         {
@@ -97,7 +97,7 @@ internal static class StreamsVerb
             new("LAST ERROR", static row => row.Error));
     }
 
-    public static BacklogRequest ForListing(Call call, BacklogRequest request, int? limit = null) =>
+    public static BacklogRequest ForListing(VerbContext call, BacklogRequest request, int? limit = null) =>
         request with { Limit = limit ?? (call.Output.IsJson ? BacklogRequest.MaxLimit : ManyRows) };
 
     private static Option<int?> CreateLimit(string description)
@@ -132,7 +132,7 @@ internal static class StreamsVerb
         };
     }
 
-    private static async Task<int> ListAsync(Call call, BacklogRequest request, int? limit)
+    private static async Task<int> ListAsync(VerbContext call, BacklogRequest request, int? limit)
     {
         var reply = await AskAsync(call, ForListing(call, request, limit));
         if (reply.Streams.Length > 0 || call.Output.IsJson)
@@ -147,7 +147,7 @@ internal static class StreamsVerb
         return await ReportFailuresAsync(call, reply);
     }
 
-    private static async Task<int> ShowAsync(Call call, BacklogRequest request)
+    private static async Task<int> ShowAsync(VerbContext call, BacklogRequest request)
     {
         var reply = await AskAsync(call, request);
         foreach (var each in reply.Events)
@@ -196,7 +196,8 @@ internal sealed class StreamFilter(bool needsStream = true)
 
     public Option<string> Subscriber { get; } = new("--subscriber") { Description = "Only this subscriber, as `gossip streams` names it" };
 
-    public BacklogRequest Read(Call call, BacklogVerb verb) => new(verb, call.Get(Provider), Subscriber: call.Get(Subscriber));
+    public BacklogRequest Read(VerbContext call, BacklogVerb verb) => new(verb, call.Get(Provider), Subscriber: call.Get(Subscriber));
 
-    public BacklogRequest ReadStream(Call call, BacklogVerb verb) => Read(call, verb) with { Namespace = call.Get(Namespace), Stream = call.Get(Stream) };
+    public BacklogRequest ReadStream(VerbContext call, BacklogVerb verb) =>
+        Read(call, verb) with { Namespace = call.Get(Namespace), Stream = call.Get(Stream) };
 }

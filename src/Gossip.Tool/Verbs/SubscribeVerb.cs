@@ -21,7 +21,7 @@ internal static class SubscribeVerb
             pattern, group, printing.Count, printing.Raw,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = await call.JoinAsync();
             var printer = new MessagePrinter(call, printing);

@@ -19,7 +19,7 @@ internal static class TagsVerb
     {
         return new Verb("list", "List the tags, with the members that have them.", RunAsync, "gossip tags list");
 
-        static async Task<int> RunAsync(Call call)
+        static async Task<int> RunAsync(VerbContext call)
         {
             var view = (await call.JoinAsync()).View;
             call.Output.Table(
@@ -39,7 +39,7 @@ internal static class TagsVerb
         return new Verb(
             name,
             description,
-            call => NodeChange.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(tags), tag => change(update, tag))),
+            call => NodeMetadataEditor.ApplyAsync(call, call.Get(node), update => Array.ForEach(call.Get(tags), tag => change(update, tag))),
             example)
         {
             tags, node,

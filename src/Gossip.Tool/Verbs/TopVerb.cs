@@ -29,7 +29,7 @@ internal static class TopVerb
             key, period, once,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = await call.JoinAsync();
             using var timer = new PeriodicTimer(call.Get(period) ?? DefaultPeriod);

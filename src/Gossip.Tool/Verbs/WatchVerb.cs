@@ -18,7 +18,7 @@ internal static class WatchVerb
             key,
         };
 
-        async Task<int> RunAsync(Call call)
+        async Task<int> RunAsync(VerbContext call)
         {
             var node = await call.JoinAsync();
             await foreach (var change in node.WatchAsync(call.RunUntilCancelled()))

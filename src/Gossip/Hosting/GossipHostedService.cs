@@ -7,7 +7,7 @@ namespace Gossip.Hosting;
 /// <summary>A marker service. If it is registered, the host does not start and stop the node: another component, such as an Orleans silo, does.</summary>
 /// <param name="startAsync">Starts the node before that component has started. Null if the component cannot do that.</param>
 /// <param name="stopAsync">Stops that component. Null if the component never has to stop before the host's web server.</param>
-internal sealed class ExternalLifecycle(
+internal sealed class ExternalLifecycleMarker(
     Func<IServiceProvider, CancellationToken, Task>? startAsync, Func<IServiceProvider, CancellationToken, Task>? stopAsync)
 {
     public Task StartAsync(IServiceProvider services, CancellationToken cancellationToken) =>
@@ -18,7 +18,7 @@ internal sealed class ExternalLifecycle(
 }
 
 /// <summary>Starts the node once, for the host or for an earlier use, such as a migration before <c>Run</c>.</summary>
-internal sealed class HostedStart(GossipNode node)
+internal sealed class NodeStarter(GossipNode node)
 {
     private readonly Lock _gate = new();
     private Task? _start;
@@ -45,14 +45,14 @@ internal sealed class GossipHostedService : IHostedLifecycleService
 {
     private readonly CancellationTokenSource _handedOver = new();
     private readonly IServiceProvider _services;
-    private readonly ExternalLifecycle? _externalLifecycle;
+    private readonly ExternalLifecycleMarker? _externalLifecycle;
     private readonly GossipNode? _node;
     private bool _isKilled;
 
     public GossipHostedService(IServiceProvider services)
     {
         _services = services;
-        _externalLifecycle = services.GetService<ExternalLifecycle>();
+        _externalLifecycle = services.GetService<ExternalLifecycleMarker>();
         _node = OwnsNode ? services.GetRequiredService<GossipNode>() : null;
     }
 
@@ -71,7 +71,7 @@ internal sealed class GossipHostedService : IHostedLifecycleService
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken) =>
-        OwnsNode ? _services.GetRequiredService<HostedStart>().RunAsync(cancellationToken) : Task.CompletedTask;
+        OwnsNode ? _services.GetRequiredService<NodeStarter>().RunAsync(cancellationToken) : Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

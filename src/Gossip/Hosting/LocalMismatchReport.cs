@@ -25,7 +25,7 @@ internal sealed partial class LocalMismatchReport
     /// <summary>Handles a refused join, in either direction.</summary>
     public void OnOtherNames(GossipNode node, NodeEndpoint peer, ClusterNames names)
     {
-        if (Judge(node, peer, names) is not { } problem)
+        if (Evaluate(node, peer, names) is not { } problem)
         {
             _problems.TryRemove(peer, out _); // the process may have restarted with a name of its own
         }
@@ -50,7 +50,7 @@ internal sealed partial class LocalMismatchReport
         return null;
     }
 
-    private static string? Judge(GossipNode node, NodeEndpoint peer, ClusterNames names)
+    private static string? Evaluate(GossipNode node, NodeEndpoint peer, ClusterNames names)
     {
         if (!AddressPlan.IsDefaultEndpoint(peer)) // also limits the number of problems
         {

@@ -11,11 +11,11 @@ internal sealed class ScopedHandler(HandlerContract contract, Action<GossipMessa
 
     public static ScopedHandler OfMessage<TMessage>(Type service, HandlerOptions? options) => new(
         HandlerContract.Of<IMessageHandler<TMessage>>(service),
-        (messages, scopes) => messages.HandleNamed($"{service}", ScopedCalls.To<TMessage>(service, scopes), options));
+        (messages, scopes) => messages.HandleNamed($"{service}", ScopedHandlerInvoker.To<TMessage>(service, scopes), options));
 
     public static ScopedHandler OfRequest<TRequest, TReply>(Type service, HandlerOptions? options) => new(
         HandlerContract.Of<IRequestHandler<TRequest, TReply>>(service),
-        (messages, scopes) => messages.HandleRequest(ScopedCalls.To<TRequest, TReply>(service, scopes), options));
+        (messages, scopes) => messages.HandleRequest(ScopedHandlerInvoker.To<TRequest, TReply>(service, scopes), options));
 
     public void AddTo(GossipMessaging messages, IServiceScopeFactory scopes) => add(messages, scopes);
 }

@@ -16,14 +16,14 @@ internal sealed partial class SiloHost(IServiceCollection services)
         + "in its process. Call UseOrleans(silo => silo.AddGossip()) from the package Orleans.Gossip.Clustering, or set Gossip:Seeds.";
 
     private readonly bool _isApartFromSilo = services.Any(static service => service.ServiceType.FullName == "Orleans.Runtime.Silo")
-        && !services.Any(static service => service.ServiceType == typeof(ExternalLifecycle));
+        && !services.Any(static service => service.ServiceType == typeof(ExternalLifecycleMarker));
 
     /// <summary>Lets the Orleans provider give the node to the silo, if the program has that package.</summary>
     public static void OfferNode(IHostApplicationBuilder builder)
     {
         if (RuntimeFeature.IsDynamicCodeSupported) // Orleans cannot run without dynamic code
         {
-            Type.GetType("Orleans.Clustering.Gossip.HostNode, Orleans.Clustering.Gossip")?.GetMethod("Offer")?.Invoke(null, [builder]);
+            Type.GetType("Orleans.Clustering.Gossip.HostGossipRedirect, Orleans.Clustering.Gossip")?.GetMethod("Offer")?.Invoke(null, [builder]);
         }
     }
 

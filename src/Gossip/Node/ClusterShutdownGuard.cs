@@ -27,7 +27,7 @@ internal sealed partial class ClusterShutdownGuard
     private readonly Lock _gate = new();
     private Task? _announcement;
     private Instant _begunAt;
-    private SharedInstant _hostDeadline = new(Instant.LongAgo);
+    private AtomicInstant _hostDeadline = new(Instant.LongAgo);
 
     /// <param name="node">The node.</param>
     /// <param name="isNeeded">Gets whether the votes are on disks. A node without a directory learns that only from the members.</param>

@@ -35,17 +35,17 @@ internal sealed class DefaultNameGuard(string program, IReadOnlyList<string> par
     }
 
     /// <summary>Throws if a member that a starting node has found is another program with one of these parts.</summary>
-    public async Task DemandNoOtherAsync(Feed<ClusterView> views, TimeProvider time, CancellationToken cancellationToken)
+    public async Task ThrowIfOtherProgramAsync(ObservableValue<ClusterView> views, TimeProvider time, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(MetadataTimeout, time);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         Task known = views.WaitForAsync(static view => !view.Present.Any(static member => member.LacksMetadata), wait.Token);
         await known.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        DemandNoOther(views.Current.Present);
+        ThrowIfOtherProgram(views.Current.Present);
     }
 
     /// <exception cref="GossipOptionsException">One of the members is another program with one of these parts.</exception>
-    public void DemandNoOther(IEnumerable<ClusterMember> members)
+    public void ThrowIfOtherProgram(IEnumerable<ClusterMember> members)
     {
         foreach (var member in members)
         {

@@ -37,7 +37,7 @@ public sealed partial class GossipNode
         {
             var coordination = Coordination;
             return coordination.IsKnown
-                ? new(async token => (await coordination.FindHostAsync(token).ConfigureAwait(false) ?? throw CreateNoPartException()).Agreement)
+                ? new(async token => (await coordination.FindHostAsync(token).ConfigureAwait(false) ?? throw CreateNoPartException()).Register)
                 : throw CreateNoPartException();
 
             static InvalidOperationException CreateNoPartException() =>

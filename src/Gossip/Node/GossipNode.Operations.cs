@@ -95,7 +95,7 @@ public sealed partial class GossipNode
 
     /// <summary>Asks all silos that deliver the events of Orleans streams.</summary>
     internal Task<BacklogReply> AskStreamReadersAsync(BacklogRequest request, TimeSpan timeout, CancellationToken cancellationToken) =>
-        BacklogRequests.AskAsync(Silos.StreamReaders.List(View), request, timeout, cancellationToken);
+        BacklogRequests.AskAsync(Silos.StreamReaderMetadata.List(View), request, timeout, cancellationToken);
 
     /// <summary>Atomically changes the tags and metadata of any member that allows it (see <see cref="GossipOptions.AllowUpdates"/>).</summary>
     /// <param name="member">The member to change. This node can always change itself.</param>

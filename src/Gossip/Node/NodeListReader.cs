@@ -7,7 +7,7 @@ using Gossip.Runtime;
 namespace Gossip.Node;
 
 /// <summary>Keeps reading the platform's list of all nodes, for the registers and the verdicts. A busy thread pool only makes the list unknown.</summary>
-internal sealed class NodeListReader(NodeContext node, CompleteSeeds seeds, PortCheck check) : INodeService, IAsyncDisposable
+internal sealed class NodeListReader(NodeContext node, CompleteSeedLookup seeds, PortCheck check) : INodeService, IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 

@@ -4,7 +4,7 @@ using Gossip.Runtime;
 namespace Gossip.Node;
 
 /// <summary>The steps by which a running node ends its work, hands over its votes and leaves its cluster, each within its share of the stop timeout.</summary>
-internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
+internal sealed class NodeShutdown(GossipNode node, NodeComponents parts)
 {
     /// <summary>
     /// The fraction of the stop timeout that is spent on draining handlers and reliable messages. The rest is reserved for leaving the cluster.
@@ -105,7 +105,7 @@ internal sealed class NodeShutdown(GossipNode node, NodeParts parts)
     /// <summary>Gets the voters of each register on which this node votes.</summary>
     private IEnumerable<Configuration> FindOwnVotes()
     {
-        Configuration?[] registers = [parts.Table?.Agreement.Voters, parts.LockStore?.Agreement.Voters];
+        Configuration?[] registers = [parts.Table?.Agreement.Voters, parts.LockStore?.Register.Voters];
         return registers.OfType<Configuration>().Where(voters => voters.HasVoterOn(node.Id));
     }
 

@@ -53,14 +53,14 @@ internal sealed class SeedMajorityMonitor(NodeContext node, RegisterHost table) 
             return [];
         }
 
-        var self = new PaxosPeer(node.Self.Id, node.Endpoint, PeerPresence.Present, engine.Notice);
+        var self = new PaxosPeer(node.Self.Id, node.Endpoint, PeerPresence.Present, engine.Announcement);
         var members = engine.Peers.Values.Append(self)
-            .Where(static peer => peer is { IsPresent: true, Notice: { OffersVote: true, Zone.Length: > 0 } })
+            .Where(static peer => peer is { IsPresent: true, Announcement: { OffersVote: true, Zone.Length: > 0 } })
             .ToList();
         var addresses = node.Runtime.Seeds.Endpoints;
         var seeds = members.FindAll(member => addresses.Any(address => address.SharesAddressWith(member.Address)));
-        var seedZones = seeds.Select(static seed => seed.Notice!.Zone).ToHashSet(StringComparer.Ordinal);
-        var outsiders = members.FindAll(member => voters.HasVoterOn(member.Id) && !seedZones.Contains(member.Notice!.Zone));
+        var seedZones = seeds.Select(static seed => seed.Announcement!.Zone).ToHashSet(StringComparer.Ordinal);
+        var outsiders = members.FindAll(member => voters.HasVoterOn(member.Id) && !seedZones.Contains(member.Announcement!.Zone));
         var areSeedsOutvoted = seeds.Count >= voters.Majority && outsiders.Count >= voters.Majority;
         return areSeedsOutvoted ? [.. outsiders.Select(static voter => voter.ToString()).Order(StringComparer.Ordinal)] : [];
     }

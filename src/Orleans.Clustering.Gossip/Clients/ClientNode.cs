@@ -26,7 +26,7 @@ internal sealed class ClientNode(
 
     public async Task OnStart(CancellationToken cancellationToken = default)
     {
-        if (table.IsBeside)
+        if (table.IsExternal)
         {
             await membership.ReadAsync(cancellationToken).ConfigureAwait(false);
             await StartAsync(cancellationToken).ConfigureAwait(false);

@@ -12,7 +12,7 @@ internal sealed class GatewayCheck(GossipNode node, AddressMonitor watch)
 
     /// <summary>Checks the gateways until one may be reachable. Orleans repeats its start after this exception, as after an empty list.</summary>
     /// <exception cref="SiloUnavailableException">No gateway can be reached, and the cause is known.</exception>
-    public async Task DemandReachableAsync(IReadOnlyList<MembershipEntry> gateways, CancellationToken cancellationToken)
+    public async Task EnsureReachableAsync(IReadOnlyList<MembershipEntry> gateways, CancellationToken cancellationToken)
     {
         if (_hasPassed)
         {

@@ -25,7 +25,7 @@ internal abstract class ConnectionGuard(GuardSettings settings) : IConnectionMid
 
     protected KeyProof Proof { get; } = new(settings.Node.Level, settings.ClusterId);
 
-    protected KeyTls Tls { get; } = new(settings.Services, settings.Timeout);
+    protected KeyDerivedTls Tls { get; } = new(settings.Services, settings.Timeout);
 
     protected UnprovenConnections Unproven { get; } = new(settings.Node, settings.Time);
 

@@ -25,7 +25,7 @@ internal sealed class GuardedNode(GossipNode node, IOptions<GossipClusteringOpti
     {
         get
         {
-            if (table.IsBeside)
+            if (table.IsExternal)
             {
                 return null;
             }
@@ -39,7 +39,7 @@ internal sealed class GuardedNode(GossipNode node, IOptions<GossipClusteringOpti
     private GrainConnections LevelOfClient => Keys.Primary is null ? GrainConnections.Open : GrainConnections.Encrypted;
 
     /// <summary>Beside another provider, a client finds the silos through a gateway, so it cannot know their levels before it has one.</summary>
-    private bool TrustsGateways => !_isSilo && table.IsBeside && Link.Silos.Count == 0;
+    private bool TrustsGateways => !_isSilo && table.IsExternal && Link.Silos.Count == 0;
 
     private MessageHostLink Link => node.Messages.HostLink;
 
@@ -52,7 +52,7 @@ internal sealed class GuardedNode(GossipNode node, IOptions<GossipClusteringOpti
 
     /// <summary>Beside another provider, clients need not have this package, so only a setting closes the ports.</summary>
     public static GrainConnections LevelOfSilo(GossipClusteringOptions options, TableMode table) =>
-        options.GrainConnections ?? (options.EncryptionKeys.Count > 0 && !table.IsBeside ? GrainConnections.Authenticated : GrainConnections.Open);
+        options.GrainConnections ?? (options.EncryptionKeys.Count > 0 && !table.IsExternal ? GrainConnections.Authenticated : GrainConnections.Open);
 
     /// <summary>An open silo announces nothing.</summary>
     public static void Announce(GossipClusteringOptions options, TableMode table)

@@ -10,9 +10,9 @@ internal interface IGuardedNode
 
     KeyRing Keys { get; }
 
-    /// <summary>Whether a new connection may go without a proof, because a living silo is known to be <see cref="GrainConnections.Open"/>.</summary>
+    /// <summary>Whether a new connection may go without a proof, because a live silo is known to be <see cref="GrainConnections.Open"/>.</summary>
     bool AdmitsUnproven { get; }
 
-    /// <summary>Whether a connection without a proof may stay, because a living silo may still be <see cref="GrainConnections.Open"/>.</summary>
+    /// <summary>Whether a connection without a proof may stay, because a live silo may still be <see cref="GrainConnections.Open"/>.</summary>
     bool KeepsUnproven { get; }
 }

@@ -5,8 +5,8 @@ using Gossip.Security;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>
-/// The messages by which both sides of a connection prove a key, and agree on a level. The dialer proves first, so a stranger gets nothing that depends on a
-/// key. A later version can append fields to each message. docs/internals/wire.md has the format.
+/// The messages by which both sides of a connection prove a key, and agree on a level. The dialer proves first, so an unauthenticated peer gets nothing that
+/// depends on a key. A later version can append fields to each message. docs/internals/wire.md has the format.
 /// </summary>
 internal sealed class KeyProof(GrainConnections ownLevel, string clusterId)
 {

@@ -63,7 +63,7 @@ internal sealed partial class ListenerGuard(GuardSettings settings) : Connection
 
             if (KeyProof.IsOffer(await HandshakeFrames.PeekAsync(input, cancellationToken).ConfigureAwait(false)))
             {
-                return await DemandProofAsync(connection.Transport, cancellationToken).ConfigureAwait(false);
+                return await RequireProofAsync(connection.Transport, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (IsEnd(e))
@@ -76,7 +76,7 @@ internal sealed partial class ListenerGuard(GuardSettings settings) : Connection
         return isAdmitted ? new Handshake.Unproven() : new Handshake.Refused(NoProof);
     }
 
-    private async Task<Handshake> DemandProofAsync(IDuplexPipe transport, CancellationToken cancellationToken)
+    private async Task<Handshake> RequireProofAsync(IDuplexPipe transport, CancellationToken cancellationToken)
     {
         // The dialer repeats Orleans' message after the proof, where TLS can protect it.
         await HandshakeFrames.ReadAsync(transport.Input, cancellationToken).ConfigureAwait(false);

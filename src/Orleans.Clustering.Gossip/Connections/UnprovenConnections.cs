@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Allows connections without a proof for as long as a living silo is <see cref="GrainConnections.Open"/>, as in a rolling update.</summary>
+/// <summary>Allows connections without a proof for as long as a live silo is <see cref="GrainConnections.Open"/>, as in a rolling update.</summary>
 internal sealed class UnprovenConnections(IGuardedNode node, TimeProvider time)
 {
     /// <summary>The time that a connection outlives the last open silo at least, so that the last answers of that silo arrive.</summary>

@@ -106,7 +106,7 @@ public static class GossipClientBuilderExtensions
     {
         options.ClientSeedsMustResolve = options.SeedsMustResolve;
         options.SeedsMustResolve = false;
-        options.Table ??= mode.IsBeside ? null : new TableOptions();
+        options.Table ??= mode.IsExternal ? null : new TableOptions();
         options.Client |= !parts.Any(static part => part.NeedsMember);
         if (!options.Client)
         {

@@ -37,11 +37,12 @@ public static class GossipPlacementSiloBuilderExtensions
         ShapePublisher.Register(services);
         AddressCaches.Register(services);
         services.AddSingleton(static provider => new MoveRateLimiter(RequireRate(provider), TimeProvider.System));
-        services.AddSingleton(Create<Destinations>).AddSingleton<MovePlanner>().AddSingleton(Create<AddressCacheInvalidator>).AddSingleton(Create<GrainMover>);
+        services.AddSingleton(Create<MigrationTargetSelector>).AddSingleton<MovePlanner>();
+        services.AddSingleton(Create<AddressCacheInvalidator>).AddSingleton(Create<GrainMover>);
         services.AddSingleton(Create<StoppingSilos>).AddSingleton<DrainOnStop>().AddSingleton<CancelledStop>().AddSingleton<RepartitionerPause>();
         services.AddParticipant<SiloDrain>().AddParticipant<MisplacedGrains>().AddParticipant<SiloCommandHandler>();
-        services.AddParticipant<StrayGrainMover>().AddParticipant<RebalancerPause>().AddParticipant<SiloStop>();
-        services.AddHostedService(static provider => provider.GetRequiredService<SiloStop>());
+        services.AddParticipant<StrayGrainMover>().AddParticipant<RebalancerPause>().AddParticipant<SiloShutdownPreparer>();
+        services.AddHostedService(static provider => provider.GetRequiredService<SiloShutdownPreparer>());
         return builder;
     }
 

@@ -40,7 +40,7 @@ internal sealed class GossipProviderBuilder : IProviderBuilder<ISiloBuilder>, IP
         GossipConfiguration.Bind(target, section, configuration, services.GetService<ILoggerFactory>, reader =>
         {
             reader.MarkKnown(ProviderSection.ProviderType);
-            reader.IsShared = services.GetService<TableMode>() is { IsBeside: true };
+            reader.IsShared = services.GetService<TableMode>() is { IsExternal: true };
             GossipConfiguration.WarnOfUnknownListenerKeys(reader);
             reader.Flag(Leases, static _ => { }); // only marks the key as known; UsesLeases reads it
             ReadOwnOptions(reader, target);

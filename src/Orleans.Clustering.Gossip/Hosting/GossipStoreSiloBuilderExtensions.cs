@@ -28,7 +28,7 @@ public static class GossipStoreSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.AddReminders().Services;
         AddStore(services);
-        ReminderChoice.Register(services);
+        ReminderProviderLookup.Register(services);
         services.AddSingleton<IReminderTable, GossipReminderTable>(); // the last registration wins, as with Orleans' own providers
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, SiloDirectoryValidator.OfReminders>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, ReplacedRemindersWarning>());

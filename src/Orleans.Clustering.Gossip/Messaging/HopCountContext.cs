@@ -21,7 +21,7 @@ internal static class HopCountContext
     {
         if (running > BusyHandlerCount)
         {
-            HandlerCall.NoteSend();
+            HandlerCall.RecordSend();
             RequestContext.Set(Key, HandlerCall.HopsOfSend);
         }
     }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Gives Orleans' membership to the node, which sends the application's messages by it.</summary>
-internal sealed class MembershipFeed(GossipNode node, IServiceProvider services, SafeLogger<MembershipFeed> logger) : SiloTask(node, logger)
+internal sealed class MembershipFeed(GossipNode node, IServiceProvider services, SafeLogger<MembershipFeed> logger) : SiloBackgroundTask(node, logger)
 {
     public static void Give(GossipNode node, IEnumerable<(SiloAddress Address, SiloStatus Status)> silos) => node.Messages.HostLink.Follow(
         silos.ToDictionary(static silo => SiloRow.KeyOf(silo.Address), static silo => StateOf(silo.Status), StringComparer.Ordinal));

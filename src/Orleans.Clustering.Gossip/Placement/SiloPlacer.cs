@@ -32,7 +32,7 @@ internal sealed class SiloPlacer(GossipSilos silos, GrainTags tags, IGrainContex
     }
 
     /// <summary>Orleans deactivates a grain whose destination is its own silo.</summary>
-    private static async Task<SiloAddress> PlaceDepartingAsync(Departure departure, IPlacementContext context) =>
+    private static async Task<SiloAddress> PlaceDepartingAsync(GrainDeparture departure, IPlacementContext context) =>
         await departure.ChooseDestinationAsync().ConfigureAwait(false) ?? context.LocalSilo;
 
     /// <summary>Asks as usual first, so that a suspicion changes only the placements that would have met it. That matters to a hash.</summary>

@@ -19,7 +19,7 @@ internal sealed class SiloStore(IServiceProvider services)
             "Gossip reminders, grain storage, streams and leases need a gossip node: call AddGossip() on the silo. "
             + "That does not replace your clustering provider.");
 
-    private volatile string _lastProblem = StartupWait.VotersAdvice;
+    private volatile string _lastProblem = StartupWaitLogger.VotersAdvice;
 
     public GossipStore Entries => _silo.Node.Store.Unrestricted;
 
@@ -40,7 +40,7 @@ internal sealed class SiloStore(IServiceProvider services)
     /// <exception cref="GossipClusteringException">The store could not be read in time.</exception>
     public async Task WaitUntilReadableAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var wait = new StartupWait(services.GetRequiredService<SafeLogger<SiloStore>>(), "the store", DescribeWait);
+        using var wait = new StartupWaitLogger(services.GetRequiredService<SafeLogger<SiloStore>>(), "the store", DescribeWait);
         await ReadWhenAvailableAsync(token => Entries.GetAsync(KeyPrefix, token), timeout, cancellationToken).ConfigureAwait(false);
     }
 
@@ -73,7 +73,7 @@ internal sealed class SiloStore(IServiceProvider services)
         {
             var limit = _silo.Stopping.IsCancellationRequested ? "before the silo stopped" : $"within {timeout}";
             throw new GossipClusteringException(
-                $"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", StartupWait.AsCause(lastError) ?? e);
+                $"The cluster's store could not be read {limit}. {lastError?.Message ?? "No node answered."}", StartupWaitLogger.AsCause(lastError) ?? e);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class BacklogCommands(string provider, DeliveryHost host, Serial
         {
             case BacklogVerb.Blame:
                 var minBytes = BacklogGuard.StreamLimitOf(request.MaxBacklog);
-                return new() { Holders = host.Run((engine, now) => BacklogReport.Blame(engine, minBytes, now - BacklogGuard.LateAfter)) };
+                return new() { Holders = host.Run((engine, now) => BacklogReport.ListHolders(engine, minBytes, now - BacklogGuard.LateAfter)) };
             case BacklogVerb.Show:
                 return Show(request);
             case BacklogVerb.Skip or BacklogVerb.Discard:
@@ -62,12 +62,12 @@ internal sealed class BacklogCommands(string provider, DeliveryHost host, Serial
     private BacklogReply Show(BacklogRequest request)
     {
         List<WaitingQueue> found = [];
-        var owed = host.Run((engine, _) =>
+        var undelivered = host.Run((engine, _) =>
         {
             found = request.Stream is null ? [] : BacklogReport.List(engine, request);
             return found.SelectMany(each => ListBatches(each).Take(request.Limit).Select(batch => (Owed: batch, each.Queue?.Subscriber))).ToList();
         });
-        var events = owed.GroupBy(static each => each.Owed.Batch).OrderBy(static batch => (batch.Key.Entry.Place, batch.Key.Index))
+        var events = undelivered.GroupBy(static each => each.Owed.Batch).OrderBy(static batch => (batch.Key.Entry.Place, batch.Key.Index))
             .SelectMany(batch => ListEvents(batch.Key, [.. batch]))
             .SkipWhile(each => request.First is not null && each.Token != request.First);
         var reply = Describe(found, request.Limit);

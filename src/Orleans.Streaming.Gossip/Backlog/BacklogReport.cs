@@ -31,7 +31,7 @@ internal static class BacklogReport
     }
 
     /// <summary>Names each stream that holds some bytes at one depth, and sums the others by namespace.</summary>
-    public static BacklogHolder[] Blame(DeliveryEngine engine, long minBytes, Instant lateIfReadBy)
+    public static BacklogHolder[] ListHolders(DeliveryEngine engine, long minBytes, Instant lateIfReadBy)
     {
         var sizes = ListUnconfirmed(engine)
             .AggregateBy(static batch => (batch.Stored.Stream, batch.Stored.Depth), default(Size), (sum, batch) => sum + SizeOf(batch))

@@ -63,7 +63,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         var stream = new QualifiedStreamId(provider, delivery.Stream.Id);
         if (error is ClientNotAvailableException && subscriber.Grain.IsClient())
         {
-            // No gateway knows a living client either, until it has connected again after their restart.
+            // No gateway knows a live client either, until it has connected again after their restart.
             if (failingFor >= _clientDropTimeout || await HasEndedWithItsSiloAsync(subscriber.Grain).ConfigureAwait(false))
             {
                 await directory.PubSub.UnregisterConsumer(GuidId.GetGuidId(subscriber.Subscription), stream).ConfigureAwait(false);
@@ -108,8 +108,8 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         return _membership.CurrentSnapshot.GetSiloStatus(silo) is SiloStatus.Dead or SiloStatus.None;
     }
 
-    private EventBatch ToEventBatch(UndeliveredBatch owed) =>
-        new(owed.Batch.Stored, new EventSequenceTokenV2(owed.Batch.Entry.Place, owed.Batch.Index), owed.Skipped, _serializer);
+    private EventBatch ToEventBatch(UndeliveredBatch undelivered) =>
+        new(undelivered.Batch.Stored, new EventSequenceTokenV2(undelivered.Batch.Entry.Place, undelivered.Batch.Index), undelivered.Skipped, _serializer);
 
     /// <summary>A node of 0.14 lacks it, and we do not know the release of a client. Clients have an observer for each subscription anyway.</summary>
     private bool MayLackOurConsumer(GrainId grain)
@@ -118,7 +118,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         var known = _hasOldSilo;
         if (known?.Item1 != view)
         {
-            _hasOldSilo = known = Tuple.Create(view, StreamReaders.HasOldSilo(view));
+            _hasOldSilo = known = Tuple.Create(view, StreamReaderMetadata.HasOldSilo(view));
         }
 
         return known.Item2 || grain.IsClient();
@@ -161,8 +161,8 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
 
         async Task HandleAsync() => await _failureHandler.OnDeliveryFailure(subscription, provider, stream, first.SequenceToken).ConfigureAwait(false);
 
-        async Task TellAsync(Exception news) =>
-            await _orleans.ReportErrorAsync(consumer, subscription, news).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        async Task TellAsync(Exception notification) =>
+            await _orleans.ReportErrorAsync(consumer, subscription, notification).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private sealed record Address(GrainId Grain, GuidId Subscription, IEventConsumer Consumer);

@@ -19,7 +19,7 @@ internal sealed class StreamHealthCheck(GossipNode node, IEnumerable<StreamProvi
         List<string> problems = [.. deliveries.SelectMany(static delivery => delivery.Problems), .. deliveries.Select(DescribeOverdue).OfType<string>()];
         if (node.State == GossipNodeState.Running && !deliveries.Any())
         {
-            problems.AddRange(providers.Select(provider => StreamReaders.FindProblem(node.View, provider.Name)).OfType<string>());
+            problems.AddRange(providers.Select(provider => StreamReaderMetadata.FindProblem(node.View, provider.Name)).OfType<string>());
         }
 
         return Task.FromResult(problems.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join(' ', problems)));

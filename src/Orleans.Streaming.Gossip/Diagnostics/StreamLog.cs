@@ -30,7 +30,7 @@ internal sealed partial class StreamLog(string provider, IServiceProvider servic
     }
 
     /// <summary>Logs the first failure of a call, the second, the fourth, and so on.</summary>
-    public void OnRepeated(Call call)
+    public void OnRepeated(RetriedCall call)
     {
         if (!int.IsPow2(call.Failures) || !_deliveries.TryAcquire())
         {

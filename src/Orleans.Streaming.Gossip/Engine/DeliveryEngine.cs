@@ -12,20 +12,20 @@ internal sealed class DeliveryEngine
 {
     private readonly DeliveryLimits _limits;
     private readonly IDeliveryOutput _output;
-    private readonly CallSlots _slots;
+    private readonly DeliveryLimiter _slots;
     private readonly PendingEntries _entries;
     private readonly Dictionary<StreamId, StreamState> _streams = [];
-    private readonly PriorityQueue<Call, Instant> _pausing = new();
+    private readonly PriorityQueue<RetriedCall, Instant> _pausing = new();
 
     /// <summary>The calls that have got a slot, and have yet to begin.</summary>
-    private readonly Queue<Call> _admitted = [];
+    private readonly Queue<RetriedCall> _admitted = [];
 
     public DeliveryEngine(DeliveryLimits limits, IDeliveryOutput output)
     {
         _limits = limits;
         _output = output;
         _entries = new PendingEntries(output.Remove);
-        _slots = new CallSlots(limits.Calls, limits.CallsPerGrain, _admitted.Enqueue);
+        _slots = new DeliveryLimiter(limits.Calls, limits.CallsPerGrain, _admitted.Enqueue);
     }
 
     /// <summary>When <see cref="Tick"/> is next due.</summary>
@@ -68,7 +68,7 @@ internal sealed class DeliveryEngine
     }
 
     /// <inheritdoc cref="PendingEntries.BeginCopies"/>
-    public List<UndeliveredRest> BeginCopies(Instant now, int partition, CopyRule rule) => _entries.BeginCopies(partition, now, rule, _streams);
+    public List<UndeliveredRemainder> BeginCopies(Instant now, int partition, CompactionRule rule) => _entries.BeginCopies(partition, now, rule, _streams);
 
     /// <inheritdoc cref="PendingEntries.OnCopied"/>
     public void OnCopied(Instant now, PendingEntry entry, bool isStored) => _entries.OnCopied(now, entry, isStored);
@@ -112,7 +112,7 @@ internal sealed class DeliveryEngine
     }
 
     /// <summary>Takes the complete list of a stream's subscribers.</summary>
-    public void OnFound(Instant now, Lookup lookup, IReadOnlySet<Subscriber> subscribers)
+    public void OnFound(Instant now, SubscriberLookup lookup, IReadOnlySet<Subscriber> subscribers)
     {
         _slots.Release(lookup);
         var stream = lookup.Stream;
@@ -153,7 +153,7 @@ internal sealed class DeliveryEngine
         StartAdmitted(now);
     }
 
-    public void OnFailed(Instant now, Call call, Exception error)
+    public void OnFailed(Instant now, RetriedCall call, Exception error)
     {
         _slots.Release(call);
         call.Failures++;
@@ -161,9 +161,9 @@ internal sealed class DeliveryEngine
         if (call is Delivery { Queue: { HasFailed: false } queue })
         {
             queue.HasFailed = true;
-            foreach (var owed in queue.Batches)
+            foreach (var undelivered in queue.Batches)
             {
-                PendingEntries.OnStuck(now, owed.Batch);
+                PendingEntries.OnStuck(now, undelivered.Batch);
             }
         }
 
@@ -177,7 +177,7 @@ internal sealed class DeliveryEngine
         while (NextDue <= now)
         {
             var call = _pausing.Dequeue();
-            if (call is Lookup)
+            if (call is SubscriberLookup)
             {
                 _slots.Request(call);
             }
@@ -232,7 +232,7 @@ internal sealed class DeliveryEngine
         var needsLookup = stream.Unaddressed.Count > 0 || stream.Unverified.Count > 0;
         if (needsLookup && stream.Lookup is null)
         {
-            stream.Lookup = new Lookup(stream);
+            stream.Lookup = new SubscriberLookup(stream);
             _slots.Request(stream.Lookup);
         }
         else if (stream.IsEmpty)
@@ -270,7 +270,7 @@ internal sealed class DeliveryEngine
     {
         while (_admitted.TryDequeue(out var call))
         {
-            var isNeeded = call is Delivery delivery ? Prepare(now, delivery) : Prepare((Lookup)call);
+            var isNeeded = call is Delivery delivery ? Prepare(now, delivery) : Prepare((SubscriberLookup)call);
             if (isNeeded)
             {
                 call.FirstAttemptAt = call.Failures == 0 ? now : call.FirstAttemptAt;
@@ -279,7 +279,7 @@ internal sealed class DeliveryEngine
         }
     }
 
-    private bool Prepare(Lookup lookup)
+    private bool Prepare(SubscriberLookup lookup)
     {
         var stream = lookup.Stream;
         lookup.Batches = [.. stream.Unaddressed];
@@ -302,7 +302,7 @@ internal sealed class DeliveryEngine
             delivery.Batches = [.. queue.Batches.Take(_limits.BatchesPerCall)];
         }
 
-        var isWhole = delivery.Batches.Length > 0 && Array.TrueForAll(delivery.Batches, static owed => !owed.Batch.Entry.IsDropped);
+        var isWhole = delivery.Batches.Length > 0 && Array.TrueForAll(delivery.Batches, static undelivered => !undelivered.Batch.Entry.IsDropped);
         if (delivery.IsCurrent && isWhole)
         {
             return true;

@@ -4,7 +4,7 @@ namespace Orleans.Streaming.Gossip;
 internal interface IDeliveryOutput
 {
     /// <summary>Starts an attempt. The host answers with one call of the engine: a result, or a failure.</summary>
-    void Start(Call call);
+    void Start(RetriedCall call);
 
     /// <summary>Removes an entry that all its subscribers have confirmed.</summary>
     void Remove(string key);

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Orleans.Streaming.Gossip;
 
 /// <summary>What still waits of an entry.</summary>
-internal sealed record UndeliveredRest(PendingEntry Entry, StoredBatch[] Batches);
+internal sealed record UndeliveredRemainder(PendingEntry Entry, StoredBatch[] Batches);
 
 /// <summary>Counts the confirmations of each entry, and decides when it leaves the store, or is replaced by a smaller copy. Pure (no I/O or clocks).</summary>
 /// <remarks>An entry is removed for its copy only when that copy has been read from the store. So no failure and no second reader can lose both.</remarks>
@@ -60,7 +60,7 @@ internal sealed class PendingEntries(Action<string> remove)
         return dropped;
     }
 
-    /// <summary>Notes how many subscribers a batch has got.</summary>
+    /// <summary>Records how many subscribers a batch has got.</summary>
     public void OnAddressed(Instant now, PendingBatch batch, int subscribers)
     {
         batch.IsAddressed = true;
@@ -74,7 +74,7 @@ internal sealed class PendingEntries(Action<string> remove)
         batch.Entry.Unconfirmed += subscribers - 1;
     }
 
-    /// <summary>Notes that a batch may wait for long. Until the store names its subscribers, the next reader would also give it to later ones.</summary>
+    /// <summary>Records that a batch may wait for long. Until the store names its subscribers, the next reader would also give it to later ones.</summary>
     public static void OnStuck(Instant now, PendingBatch batch)
     {
         if (batch.Stored.Waiting is null)
@@ -83,7 +83,7 @@ internal sealed class PendingEntries(Action<string> remove)
         }
     }
 
-    /// <summary>Notes that one delivery of a batch is no longer owed.</summary>
+    /// <summary>Records that one delivery of a batch is no longer owed.</summary>
     public void OnSettled(Instant now, PendingBatch batch)
     {
         batch.Unconfirmed--;
@@ -95,7 +95,7 @@ internal sealed class PendingEntries(Action<string> remove)
     public static void MarkOutdated(Instant now, PendingEntry entry) => entry.OutdatedSince = Instant.Min(entry.OutdatedSince, now);
 
     /// <summary>Describes what is left of the entries that are due. The caller stores that, and calls <see cref="OnCopied"/>.</summary>
-    public List<UndeliveredRest> BeginCopies(int partition, Instant now, CopyRule rule, IReadOnlyDictionary<StreamId, StreamState> streams)
+    public List<UndeliveredRemainder> BeginCopies(int partition, Instant now, CompactionRule rule, IReadOnlyDictionary<StreamId, StreamState> streams)
     {
         var due = ChooseDue(partition, now, rule);
         Dictionary<PendingBatch, List<WaitingSubscriber>> waiting = [];
@@ -111,13 +111,13 @@ internal sealed class PendingEntries(Action<string> remove)
         var queues = waiting.Keys.Select(static batch => batch.Stored.Stream).Distinct().SelectMany(id => streams[id].Queues.Values);
         foreach (var queue in queues)
         {
-            foreach (var owed in queue.Batches)
+            foreach (var undelivered in queue.Batches)
             {
-                waiting.GetValueOrDefault(owed.Batch)?.Add(new(queue.Subscriber.Id, owed.Skipped));
+                waiting.GetValueOrDefault(undelivered.Batch)?.Add(new(queue.Subscriber.Id, undelivered.Skipped));
             }
         }
 
-        return due.ConvertAll(entry => new UndeliveredRest(entry, Array.ConvertAll(entry.Batches, Describe)));
+        return due.ConvertAll(entry => new UndeliveredRemainder(entry, Array.ConvertAll(entry.Batches, Describe)));
 
         StoredBatch Describe(PendingBatch batch) =>
             batch.Stored with { Index = batch.Index, Waiting = batch.IsAddressed ? [.. waiting[batch]] : batch.Stored.Waiting };
@@ -136,14 +136,14 @@ internal sealed class PendingEntries(Action<string> remove)
         RemoveIfConfirmed(entry);
     }
 
-    private List<PendingEntry> ChooseDue(int partition, Instant now, CopyRule rule)
+    private List<PendingEntry> ChooseDue(int partition, Instant now, CompactionRule rule)
     {
         var entries = _entries.Values.Where(entry => entry.Partition == partition).ToList();
         var spare = rule.ExtraNames - entries.Sum(static entry => entry.ExtraNames);
         List<PendingEntry> due = [];
         foreach (var entry in entries.Where(entry => entry.OutdatedSince <= now - rule.After && !entry.IsBeingCopied))
         {
-            var names = entry.Batches.Sum(static batch => CopyRule.CountExtra(batch.Unconfirmed));
+            var names = entry.Batches.Sum(static batch => CompactionRule.CountExtra(batch.Unconfirmed));
             var growth = names - entry.ExtraNames;
             if (growth <= Math.Max(spare, 0))
             {

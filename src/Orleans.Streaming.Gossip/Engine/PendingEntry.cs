@@ -25,7 +25,7 @@ internal sealed class PendingEntry
         }
 
         Unconfirmed = batches.Length;
-        ExtraNames = batches.Sum(static batch => CopyRule.CountExtra(batch.Waiting?.Length ?? 0));
+        ExtraNames = batches.Sum(static batch => CompactionRule.CountExtra(batch.Waiting?.Length ?? 0));
     }
 
     public int Partition { get; }
@@ -55,7 +55,7 @@ internal sealed class PendingEntry
     /// <summary>Whether the next copy that is read is taken for the one on its way.</summary>
     public bool ExpectsCopy { get; set; }
 
-    /// <summary>Its part of <see cref="CopyRule.ExtraNames"/>.</summary>
+    /// <summary>Its part of <see cref="CompactionRule.ExtraNames"/>.</summary>
     public long ExtraNames { get; set; }
 
     /// <summary>Whether the entry has left the store, or its partition this silo.</summary>

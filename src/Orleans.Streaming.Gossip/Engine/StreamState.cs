@@ -11,7 +11,7 @@ internal sealed class StreamState(StreamId id)
     public Dictionary<Subscriber, SubscriberQueue> Queues { get; } = [];
 
     /// <summary>The next question for its subscribers, from its planning until its answer. A stream has one at a time, so answers are in order.</summary>
-    public Lookup? Lookup { get; set; }
+    public SubscriberLookup? Lookup { get; set; }
 
     /// <summary>The failed deliveries that are repeated when a lookup has shown that their subscriber is still there.</summary>
     public List<Delivery> Unverified { get; } = [];

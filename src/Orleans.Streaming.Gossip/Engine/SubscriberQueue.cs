@@ -25,11 +25,11 @@ internal sealed class SubscriberQueue(StreamState stream, Subscriber subscriber)
 
     public bool HasFailed { get; set; }
 
-    public void Add(UndeliveredBatch owed)
+    public void Add(UndeliveredBatch undelivered)
     {
-        _batches.AddLast(owed);
-        Events += owed.Events;
-        Bytes += owed.Batch.Stored.Size;
+        _batches.AddLast(undelivered);
+        Events += undelivered.Events;
+        Bytes += undelivered.Batch.Stored.Size;
     }
 
     public UndeliveredBatch RemoveFirst() => Remove(_batches.First!);

@@ -43,7 +43,7 @@ internal static class StreamServices
                 static options => options.Queues is >= 1 and <= Partitions.Count,
                 $"Queues of the stream provider '{name}' must be between 1 and {Partitions.Count}.")
             .Validate(
-                static options => options.MaxBacklogSize is >= 1 and <= Pipelines.MaxLimit,
+                static options => options.MaxBacklogSize is >= 1 and <= ConsumerPublishReserve.MaxLimit,
                 $"MaxBacklogSize of the stream provider '{name}' must be between 1 byte and 48 MiB. Use a broker for a longer backlog.")
             .ValidateOnStart();
         if (!services.Any(static service => service.ServiceType == typeof(StreamProviderName)))

@@ -41,7 +41,7 @@ internal sealed class BacklogGuard(string provider, int maxBacklog, GossipNode n
 
     /// <summary>Stores values that <see cref="FindRefusal"/> has let pass.</summary>
     public Task<CoordinationResult> TryAppendToReserveAsync(ImmutableArray<QueuedValue> values, int depth) => node.Store.Queues.TryAppendAsync(
-        new(values, CommonLimit) { Headroom = maxBacklog - CommonLimit + Pipelines.HeadroomOf(depth) }, CancellationToken.None);
+        new(values, CommonLimit) { Headroom = maxBacklog - CommonLimit + ConsumerPublishReserve.HeadroomOf(depth) }, CancellationToken.None);
 
     /// <summary>Asks again after a while, or after many bytes, so that no new stream can take the reserve unnoticed.</summary>
     public Task<BacklogHolder[]> GetHoldersAsync(int bytes, bool asksAgain)
@@ -63,7 +63,7 @@ internal sealed class BacklogGuard(string provider, int maxBacklog, GossipNode n
     }
 
     /// <summary>Gets the refusal of a batch whose stream or namespace fills the backlog, or null.</summary>
-    public Refusal? FindRefusal(StoredBatch batch, BacklogHolder[] holders, long size)
+    public PublishRejection? FindRefusal(StoredBatch batch, BacklogHolder[] holders, long size)
     {
         var (name, key) = StreamNames.Of(batch.Stream);
         var related = Array.FindAll(holders, holder => holder.Namespace == name && holder.Depth == batch.Depth);
@@ -86,7 +86,7 @@ internal sealed class BacklogGuard(string provider, int maxBacklog, GossipNode n
     }
 
     /// <summary>Gets the refusal of a batch that has found no room in the reserve. Events that are not late may soon make room.</summary>
-    public Refusal CreateFullRefusal(BacklogHolder[] holders, long size)
+    public PublishRejection CreateFullRefusal(BacklogHolder[] holders, long size)
     {
         var cause = holders.MaxBy(static holder => holder.Bytes) is { } largest ? $"The stream {Describe(largest)}." : "";
         return new(CreateError(size, maxBacklog, cause), IsFinal: holders.Sum(static holder => holder.LateBytes) >= maxBacklog - StreamLimitOf(maxBacklog));
@@ -104,7 +104,7 @@ internal sealed class BacklogGuard(string provider, int maxBacklog, GossipNode n
     /// <summary>The streams of a silo that does not answer are let pass.</summary>
     private async Task<BacklogHolder[]> AskAsync()
     {
-        var key = StreamReaders.KeyOf(provider);
+        var key = StreamReaderMetadata.KeyOf(provider);
         var silos = node.View.Present.Where(member => member.SystemMetadata.ContainsKey(key));
         var request = new BacklogRequest(BacklogVerb.Blame, provider) { MaxBacklog = maxBacklog };
         return (await node.BacklogRequests.AskAsync(silos, request, Period, CancellationToken.None).ConfigureAwait(false)).Holders;
@@ -114,4 +114,4 @@ internal sealed class BacklogGuard(string provider, int maxBacklog, GossipNode n
 /// <summary>Why a batch finds no room.</summary>
 /// <param name="Error">The error for its publisher.</param>
 /// <param name="IsFinal">False if the events in its way are not late yet, so that waiting may help.</param>
-internal sealed record Refusal(CoordinationLimitException Error, bool IsFinal);
+internal sealed record PublishRejection(CoordinationLimitException Error, bool IsFinal);

@@ -36,7 +36,7 @@ internal sealed class EventWriter(string provider, int depth, BacklogGuard guard
 
         lock (_gate)
         {
-            if (_waitingBytes + batch.Size > guard.MaxBacklog + Pipelines.HeadroomOf(depth))
+            if (_waitingBytes + batch.Size > guard.MaxBacklog + ConsumerPublishReserve.HeadroomOf(depth))
             {
                 throw new CoordinationLimitException(
                     "The size in bytes of the events that wait to be stored",
@@ -147,7 +147,7 @@ internal sealed class EventWriter(string provider, int depth, BacklogGuard guard
         public int Size { get; set; }
 
         /// <summary>The refusal of each batch that found no room. Null if the backlog had room for any stream.</summary>
-        public Dictionary<StoredBatch, Refusal?>? Refusals { get; set; }
+        public Dictionary<StoredBatch, PublishRejection?>? Refusals { get; set; }
 
         public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

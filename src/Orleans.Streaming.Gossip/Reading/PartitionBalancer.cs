@@ -12,8 +12,8 @@ internal sealed class PartitionBalancer(string provider, IServiceProvider servic
 {
     private readonly GossipNode _node = services.GetRequiredService<GossipNode>();
     private readonly IClusterMembershipService _membership = services.GetRequiredService<IClusterMembershipService>();
-    private readonly string _announcement = StreamReaders.KeyOf(provider);
-    private readonly RolloutShare _rollout = new(provider, services);
+    private readonly string _announcement = StreamReaderMetadata.KeyOf(provider);
+    private readonly RolloutPartitionSelector _rollout = new(provider, services);
     private readonly Lock _gate = new();
     private volatile IStreamQueueBalanceListener? _listener;
     private volatile IStreamQueueMapper? _mapper;

@@ -17,7 +17,7 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
     private readonly int _commonLimit = BacklogGuard.CommonLimitOf(services.GetOptionsByName<GossipStreamOptions>(provider).MaxBacklogSize);
 
     /// <summary>The store that was read last, and its version then. It changes under the engine's lock.</summary>
-    private readonly Feed<ReadPosition> _read = new(new(Guid.Empty, Version: 0));
+    private readonly ObservableValue<ReadPosition> _read = new(new(Guid.Empty, Version: 0));
 
     private readonly Lock _gate = new();
     private Task _copying = Task.CompletedTask;
@@ -66,7 +66,7 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
     }
 
     /// <summary>Replaces the entries that have been outdated for some time. It waits for earlier calls, so that it includes the entries of those.</summary>
-    public Task CopyAsync(CopyRule rule, CancellationToken cancellationToken)
+    public Task CopyAsync(CompactionRule rule, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
@@ -76,12 +76,12 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
 
     private bool IsHere(PendingEntry entry) => entry.Partition == partition;
 
-    private async Task CopyAfterAsync(Task earlier, CopyRule rule, CancellationToken cancellationToken)
+    private async Task CopyAfterAsync(Task earlier, CompactionRule rule, CancellationToken cancellationToken)
     {
         await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
 
         // A silo of 0.14 would give a copy to all subscribers, and behind later events.
-        if (StreamReaders.HasOldSilo(_node.View))
+        if (StreamReaderMetadata.HasOldSilo(_node.View))
         {
             return;
         }
@@ -118,17 +118,17 @@ internal sealed class PartitionReader(string provider, int partition, DeliveryHo
         }
     }
 
-    private QueuedValue Encode(UndeliveredRest copy)
+    private QueuedValue Encode(UndeliveredRemainder copy)
     {
         var queuedAt = (long)HybridTimestamp.ToMicros(copy.Entry.PublishedAt);
-        return new(_queue, new QueuedCopy(copy.Entry.Place, queuedAt, _serializer.SerializeToArray(copy.Batches)).Encode());
+        return new(_queue, new RequeuedEntry(copy.Entry.Place, queuedAt, _serializer.SerializeToArray(copy.Batches)).Encode());
     }
 
     private PendingEntry? TryRead(StoredEntry entry)
     {
         try
         {
-            var (place, queuedAt, value) = QueuedCopy.Of(entry);
+            var (place, queuedAt, value) = RequeuedEntry.Of(entry);
             var latest = (long)HybridTimestamp.ToMicros(TimeProvider.System.GetUtcNow()); // the publisher's clock may be ahead
             return new PendingEntry(partition, new(entry.Key, entry.Version), place, _serializer.Deserialize<StoredBatch[]>(value.Span)!)
             {

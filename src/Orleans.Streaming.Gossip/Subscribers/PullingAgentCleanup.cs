@@ -20,7 +20,7 @@ internal sealed class PullingAgentCleanup(string provider, GossipGrainStorage st
     /// <summary>Goes through the rows once, and again after each silo of 0.14 has gone.</summary>
     public async Task CleanAsync(CancellationToken cancellationToken)
     {
-        var hasOldSilo = StreamReaders.HasOldSilo(_node.View);
+        var hasOldSilo = StreamReaderMetadata.HasOldSilo(_node.View);
         _mayHaveRows |= hasOldSilo;
         if (hasOldSilo || !_mayHaveRows)
         {

@@ -29,7 +29,7 @@ internal sealed class SubscriberDirectory
         PubSub = _orleans.GetPubSub(services, kind);
         if (kind != StreamPubSubType.ExplicitGrainBasedOnly)
         {
-            Classes = new ImplicitClasses(provider, services);
+            Classes = new ImplicitSubscriberClasses(provider, services);
         }
 
         if (kind != StreamPubSubType.ImplicitOnly)
@@ -45,7 +45,7 @@ internal sealed class SubscriberDirectory
     public IStreamPubSub PubSub { get; }
 
     /// <summary>Null if the provider has only explicit subscriptions.</summary>
-    public ImplicitClasses? Classes { get; }
+    public ImplicitSubscriberClasses? Classes { get; }
 
     /// <summary>The storage of the explicit subscriptions, if that is the store. Reading it activates no grain for a stream.</summary>
     public GossipGrainStorage? OwnStorage { get; }

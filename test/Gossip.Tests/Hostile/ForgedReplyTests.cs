@@ -14,7 +14,7 @@ public sealed class ForgedReplyTests
     private const int FoundedBy = 60;
     private const int Quiet = 20;
     private const int Steps = 110;
-    private readonly AgreementWire _wire = new(seed: 1);
+    private readonly PaxosWire _wire = new(seed: 1);
 
     [Fact]
     public void Forged_votes_of_other_acceptors_bootstrap_no_table()
@@ -45,7 +45,7 @@ public sealed class ForgedReplyTests
         var register = cluster.Opening.GetRegisterId(default);
         client.Follow(Instant.Zero, register, cluster.Opening.Configuration);
         client.Read(Instant.Zero, new Ticket(1), Instant.Never);
-        var moved = new Moved(register with { Epoch = 9 }, Configuration.Of(9, [PaxosCluster.Id(9)]))
+        var moved = new EpochEndedReply(register with { Epoch = 9 }, Configuration.Of(9, [PaxosCluster.Id(9)]))
         {
             From = PaxosCluster.Id(9),
             Tag = outbox.Requests[0].Tag,

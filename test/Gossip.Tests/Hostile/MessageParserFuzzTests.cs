@@ -167,7 +167,7 @@ public sealed class MessageParserFuzzTests
         Fuzz.Run("address", [.. golden.Select(Encoding.UTF8.GetBytes)], AddressBound, AddressFactor, static input =>
         {
             var text = Encoding.UTF8.GetString(input);
-            foreach (var use in (ReadOnlySpan<AddressUse>)[AddressUse.Bind, AddressUse.Dial])
+            foreach (var use in (ReadOnlySpan<AddressPurpose>)[AddressPurpose.Bind, AddressPurpose.Dial])
             {
                 if (GossipAddressParser.TryParse(text, use, out var address, out var problem))
                 {
@@ -188,7 +188,7 @@ public sealed class MessageParserFuzzTests
     [InlineData("", "://")]
     public void Error_for_a_very_long_address_stays_short(string before, string after)
     {
-        Assert.False(GossipAddressParser.TryParse(before + new string('x', 100_000) + after, AddressUse.Dial, out _, out var problem));
+        Assert.False(GossipAddressParser.TryParse(before + new string('x', 100_000) + after, AddressPurpose.Dial, out _, out var problem));
         Assert.InRange(problem.Length, 1, MaxProblemLength);
     }
 

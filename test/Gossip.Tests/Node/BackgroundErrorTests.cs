@@ -196,7 +196,7 @@ public sealed class BackgroundErrorTests : IDisposable
         await using var cluster = new LocalCluster();
         await cluster.FormAsync(2);
 
-        Workers.Queue(new WorkItem(static () => throw new InvalidOperationException("broken on purpose")));
+        DedicatedThreadPool.Queue(new WorkItem(static () => throw new InvalidOperationException("broken on purpose")));
 
         await cluster.UntilAllAsync(static node => node is { State: GossipNodeState.Stopped, FatalError: InvalidOperationException });
     }
@@ -233,10 +233,10 @@ public sealed class BackgroundErrorTests : IDisposable
                 new Strand(scheduler).Post(new WorkItem(Fail));
                 break;
             case Work.ChainedWork:
-                new WorkChain(context.ThreadTime).Add(new Chained(Fail));
+                new OrderedWorkQueue(context.ThreadTime).Add(new Chained(Fail));
                 break;
             case Work.EndOfBurst:
-                new WorkChain(context.ThreadTime, afterBurst: Fail).Add(new Chained(static () => { }));
+                new OrderedWorkQueue(context.ThreadTime, afterBurst: Fail).Add(new Chained(static () => { }));
                 break;
             default:
                 _ = scheduler.Start(() => Task.FromException(_error));
@@ -248,7 +248,7 @@ public sealed class BackgroundErrorTests : IDisposable
         void Fail() => throw _error;
     }
 
-    private sealed class Chained(Action action) : IChainedWork
+    private sealed class Chained(Action action) : IOrderedWorkItem
     {
         public int Run()
         {

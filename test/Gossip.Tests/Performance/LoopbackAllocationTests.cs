@@ -78,7 +78,7 @@ public sealed class LoopbackAllocationTests
             var identity = new NodeIdentity(options.Self.Id, options.Endpoint, options.ClusterHash, DateTimeOffset.UtcNow);
             var report = new RuntimeReport(new PendingJoins(), identity, options.MaxMembers, TimeProvider.System, NullLogger.Instance);
             _pump.Start();
-            _transport.Start(new PacketDispatcher(_pump, _transport, identity, new Feed<ClusterView>(ClusterView.Empty), report, []));
+            _transport.Start(new PacketDispatcher(_pump, _transport, identity, new ObservableValue<ClusterView>(ClusterView.Empty), report, []));
             _ = DoAsync((engine, now) => engine.Start(now, joining: false));
         }
 

@@ -44,7 +44,7 @@ public sealed class CacheHostingTests
         Assert.Equal("2", await browser.GetStringAsync(second.Url("/page"), Token));
         Assert.IsType<GossipHybridCache>(first.Get<HybridCache>());
 
-        var owner = first.Get<CacheNode>().Entries.Keys().Any(static key => key[0] == KeySpace.Distributed) ? first : second;
+        var owner = first.Get<CacheNode>().Entries.Keys().Any(static key => key[0] == CacheKeyPrefixes.Distributed) ? first : second;
         await owner.StopAsync(Token);
         Assert.Equal("3", await browser.GetStringAsync((owner == first ? second : first).Url("/visits"), Token));
 

@@ -42,7 +42,7 @@ public sealed class CacheMembershipTests
             {
                 Step(node, () =>
                 {
-                    node.OnClusterView(nodes.Except([node]).Select(static other => other.Self), static _ => Presence.Running, isAlone: nodes.Length == 1);
+                    node.OnClusterView(nodes.Except([node]).Select(static other => other.Self), static _ => GossipPresence.Running, isAlone: nodes.Length == 1);
                     node.OnHeartbeat(writes: 0);
                     node.OnPoolRan();
                     node.OnCopied(node.Table?.Id ?? 0);

@@ -59,7 +59,8 @@ public sealed class CacheWireTests
                 var now = TimeSpan.FromMinutes(1) + (heartbeat * CacheTiming.Heartbeat);
                 memberships.ForEach(membership => Step(membership, () =>
                 {
-                    membership.OnClusterView(memberships.Except([membership]).Select(static other => other.Self), static _ => Presence.Running, isAlone: false);
+                    membership.OnClusterView(
+                        memberships.Except([membership]).Select(static other => other.Self), static _ => GossipPresence.Running, isAlone: false);
                     membership.OnHeartbeat(writes: 0);
                 }));
                 for (var count = 0; count < 200 && mail.TryDequeue(out var letter); count++)

@@ -114,7 +114,7 @@ public sealed class ClusterCacheTests
         // Node a must not hear of the higher stamps, or it would write above them at once.
         var keys = Enumerable.Range(0, Keys).Select(static key => $"{key}").ToList();
         var link = script.Nodes["a"].Manager.Link!;
-        foreach (var key in keys.Where(key => (link.PartitionOf(KeySpace.Key(KeySpace.Distributed, key)).Writers & link.OwnBit) == 0))
+        foreach (var key in keys.Where(key => (link.PartitionOf(CacheKeyPrefixes.Key(CacheKeyPrefixes.Distributed, key)).Writers & link.OwnBit) == 0))
         {
             await script.SetAsync("c", key, "earlier");
         }

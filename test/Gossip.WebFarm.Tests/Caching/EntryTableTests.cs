@@ -103,7 +103,7 @@ public sealed class EntryTableTests
     [Fact]
     public void Copy_of_a_large_partition_has_each_entry_once()
     {
-        var keys = Enumerable.Range(0, 10_000).Select(static i => $"d{i}").Where(static key => KeySpace.PartitionOf(key) == 0).Take(5).ToList();
+        var keys = Enumerable.Range(0, 10_000).Select(static i => $"d{i}").Where(static key => CacheKeyPrefixes.PartitionOf(key) == 0).Take(5).ToList();
         keys.ForEach(key => _table.Write(Current, Item(key, stamp: 1, size: 100_000)));
 
         var first = _table.Copy(Current, partition: 0, after: 0);

@@ -56,7 +56,7 @@ public sealed class QuorumViewTests
         var members = Enumerable.Range(0, 4).Select(static slot => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
         var own = members[0];
         var table = PartitionTable.Bootstrap(own) with { Members = [.. members] };
-        var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));
+        var peers = members.ToDictionary(static member => member.Node, static member => new CachePeer(member.Node));
         foreach (var member in table.In(accusers))
         {
             var status = new NodeStatus { TableId = table.Id, MemberId = member.Id, Suspects = own.Bit };
@@ -78,7 +78,7 @@ public sealed class QuorumViewTests
         var suspects = Array.ConvertAll(opinions.Split(' '), static word => word.Trim('-').Aggregate(0UL, static (set, slot) => set | (1UL << (slot - '0'))));
         var members = suspects.Select(static (_, slot) => new CacheMember((ulong)slot + 1, default, Generation: (ulong)slot + 1, slot)).ToList();
         var table = PartitionTable.Bootstrap(members[0]) with { Members = [.. members] };
-        var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));
+        var peers = members.ToDictionary(static member => member.Node, static member => new CachePeer(member.Node));
         foreach (var member in members)
         {
             peers[member.Node].OnStatus(
@@ -97,13 +97,13 @@ public sealed class QuorumViewTests
             .ToList();
         var table = PartitionTable.Bootstrap(members[0]) with { Members = [.. members] };
         var side = table.Where(member => nodes[member.Slot] == 'S');
-        var peers = members.ToDictionary(static member => member.Node, static member => new Peer(member.Node));
+        var peers = members.ToDictionary(static member => member.Node, static member => new CachePeer(member.Node));
         var now = TimeSpan.FromSeconds(silence);
         foreach (var member in table.In(~side))
         {
             var peer = peers[member.Node];
             peer.OnStatus(TimeSpan.Zero, new NodeStatus { Grants = true }, table);
-            peer.OnPresence(TimeSpan.Zero, Enum.GetValues<Presence>().Single(presence => $"{presence}"[0] == nodes[member.Slot]));
+            peer.OnPresence(TimeSpan.Zero, Enum.GetValues<GossipPresence>().Single(presence => $"{presence}"[0] == nodes[member.Slot]));
             peer.PausedUntil = wasPaused ? now : TimeSpan.Zero;
             for (var time = CacheTiming.Heartbeat; time <= now; time += CacheTiming.Heartbeat)
             {
@@ -113,6 +113,6 @@ public sealed class QuorumViewTests
 
         var quorum = new QuorumView(table, table.In(side).First(), node => peers[node], allowsStaleValues);
         var outcome = quorum.IsQuorum(side) ? "goes on" : "waits";
-        return $"{quorum.Judge(side)} {outcome}";
+        return $"{quorum.Evaluate(side)} {outcome}";
     }
 }

@@ -273,9 +273,9 @@ public sealed class GossipHubLifetimeManagerTests
     [Fact]
     public void Repeated_batch_is_not_new_and_one_of_a_forgotten_session_asks_for_a_new_one()
     {
-        var peer = new Peer(default);
+        var peer = new BackplanePeer(default);
         Assert.Equal(
-            [(Receipt.BeginAnew, false), (Receipt.Applied, true), (Receipt.Applied, false), (Receipt.Applied, true), (Receipt.BeginAnew, false)],
+            [(BatchAck.BeginAnew, false), (BatchAck.Applied, true), (BatchAck.Applied, false), (BatchAck.Applied, true), (BatchAck.BeginAnew, false)],
             new (int Session, int Number)[] { (1, 5), (2, 0), (2, 0), (2, 1), (1, 0) }.Select(one => peer.Admit(new(one.Session, one.Number, []))).ToList());
     }
 

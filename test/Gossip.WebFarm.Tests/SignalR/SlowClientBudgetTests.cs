@@ -32,7 +32,7 @@ public sealed class SlowClientBudgetTests
     public async Task Flood_waits_for_room_and_disconnects_no_client()
     {
         var overflow = new SlowClientBudget(_clock);
-        List<LateWrite> writes = [BeginWrite(), BeginWrite()];
+        List<SlowClientWrite> writes = [BeginWrite(), BeginWrite()];
         await overflow.AddAsync(Half, writes).InTime();
 
         var adding = overflow.AddAsync(Half, writes);
@@ -43,7 +43,7 @@ public sealed class SlowClientBudgetTests
         Assert.DoesNotContain(writes, IsDisconnected);
     }
 
-    private static bool IsDisconnected(LateWrite write) => write.Client.Context.ConnectionAborted.IsCancellationRequested;
+    private static bool IsDisconnected(SlowClientWrite write) => write.Client.Context.ConnectionAborted.IsCancellationRequested;
 
-    private LateWrite BeginWrite() => new(new LocalClient(new PipeClient(user: null).Context, _clock), _written.Task);
+    private SlowClientWrite BeginWrite() => new(new LocalClient(new PipeClient(user: null).Context, _clock), _written.Task);
 }

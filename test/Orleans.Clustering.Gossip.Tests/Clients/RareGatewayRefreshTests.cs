@@ -33,9 +33,9 @@ public sealed class RareGatewayRefreshTests
         other.IAmAliveTime = TimeProvider.System.GetUtcNow().UtcDateTime;
 
         Assert.True(await table.InsertRow(other, (await table.ReadAll()).Version.Next()));
-        await Awaiting.UntilAsync(() => messages.HostLink.Unfound.Count == 1);
+        await Awaiting.UntilAsync(() => messages.HostLink.Undiscovered.Count == 1);
         await Awaiting.UntilAsync(MarkDeadAsync);
-        await Awaiting.UntilAsync(() => messages.HostLink.Unfound.Count == 0);
+        await Awaiting.UntilAsync(() => messages.HostLink.Undiscovered.Count == 0);
 
         await client.StopAsync(Token);
         await silo.StopAsync(Token);

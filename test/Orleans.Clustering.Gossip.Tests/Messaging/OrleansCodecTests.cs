@@ -40,7 +40,7 @@ public sealed class OrleansCodecTests
 
         Assert.Equal(circle, _plain.Decode<Circle>(_silo.Encode(circle).Payload));
         Assert.Equal(PayloadKind.Json, _silo.Encode(new Shape("red")).Payload.Kind);
-        Assert.Equal(PayloadKind.Json, _silo.EncodeValue(new Shape("red"), ValueUse.Stored).Payload.Kind);
+        Assert.Equal(PayloadKind.Json, _silo.EncodeValue(new Shape("red"), ValuePurpose.Stored).Payload.Kind);
     }
 
     [Fact]

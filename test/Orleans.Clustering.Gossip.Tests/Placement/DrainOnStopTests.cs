@@ -185,7 +185,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
         var drain = _cluster[1].Get<SiloDrain>();
         using var limit = new CancellationTokenSource();
 
-        var stopping = _cluster[1].Get<SiloStop>().StoppingAsync(limit.Token);
+        var stopping = _cluster[1].Get<SiloShutdownPreparer>().StoppingAsync(limit.Token);
         await Awaiting.UntilAsync(() => drain.Job is not null);
         await limit.CancelAsync();
         await stopping.WaitAsync(Token);
@@ -284,7 +284,7 @@ public sealed class DrainOnStopTests : IAsyncDisposable
     /// <summary>Runs the part of the second silo's stop that comes before its hosted services. The rest gets ample time.</summary>
     private async Task PrepareStopAsync(CancellationToken outOfTime)
     {
-        await _cluster[1].Get<SiloStop>().StoppingAsync(outOfTime);
+        await _cluster[1].Get<SiloShutdownPreparer>().StoppingAsync(outOfTime);
         _cluster[1].Get<IOptions<HostOptions>>().Value.ShutdownTimeout = TimeSpan.FromMinutes(10);
     }
 

@@ -83,7 +83,7 @@ public sealed class DrainRuleTests : IAsyncDisposable
         await _cluster.StartAsync(1);
         var broken = Enumerable.Range(0, 1).Select<int, LocalGrain>(static _ => throw new OperationCanceledException("Not by the drain."));
 
-        var job = await _cluster[0].Get<SiloDrain>().StartAsync(new MoveRun(_cluster[0].Get<GrainMover>(), broken), Token);
+        var job = await _cluster[0].Get<SiloDrain>().StartAsync(new GrainMoveLoop(_cluster[0].Get<GrainMover>(), broken), Token);
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => job.Result);
         Assert.Contains(_cluster.Hosts.Warnings.Lines, static line => line.Contains("The drain of this silo failed", StringComparison.Ordinal));

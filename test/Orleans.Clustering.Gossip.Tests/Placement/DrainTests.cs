@@ -180,7 +180,7 @@ public sealed class DrainTests : IAsyncDisposable
         await _cluster.FillAsync<PlainTally>(0, 1);
         var looks = 0;
 
-        var report = await new MoveRun(_cluster[0].Get<GrainMover>(), ArriveLate(), StayReason.Busy).RunAsync(Token);
+        var report = await new GrainMoveLoop(_cluster[0].Get<GrainMover>(), ArriveLate(), StayReason.Busy).RunAsync(Token);
 
         Assert.Empty(report.Stayed);
 

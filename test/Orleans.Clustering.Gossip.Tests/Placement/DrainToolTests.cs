@@ -32,7 +32,7 @@ public sealed class DrainToolTests : IAsyncDisposable
 
         Assert.Equal($"{AddressOf(1)} is drained: 20 moved.\n", await RunAsync($"silos drain {AddressOf(1)}"));
         Assert.Equal([0], await _cluster.FindAsync(grains, expectedCount: 2));
-        Assert.Contains($"{_cluster[1].Address().Endpoint} Active drained", await BesideToolTests.ReadDashboardAsync(_cluster[1]));
+        Assert.Contains($"{_cluster[1].Address().Endpoint} Active drained", await ExternalTableToolTests.ReadDashboardAsync(_cluster[1]));
 
         var lifted = await RunAsync($"silos uncordon {_cluster[1].Address().Endpoint} --json");
         Assert.Equal($$"""{"address":"{{AddressOf(1)}}","isCordoned":false}""", lifted.Trim());
@@ -130,7 +130,7 @@ public sealed class DrainToolTests : IAsyncDisposable
         var listed = JsonElement.Parse(await RunAsync("silos --json"));
         Assert.Equal("Active cordoned", $"{listed[0].GetProperty("status")} {listed[0].GetProperty("cordon")}");
         Assert.False(listed[1].TryGetProperty("cordon", out _));
-        Assert.Contains($"{_cluster[0].Address().Endpoint} Active cordoned", await BesideToolTests.ReadDashboardAsync(_cluster[0]));
+        Assert.Contains($"{_cluster[0].Address().Endpoint} Active cordoned", await ExternalTableToolTests.ReadDashboardAsync(_cluster[0]));
     }
 
     private async Task AddWithTableAsync(string address, string seed) => _cluster.Silos.Add(await _cluster.Hosts.AddAsync(host => host.UseOrleans(silo => silo
@@ -153,7 +153,7 @@ public sealed class DrainToolTests : IAsyncDisposable
     {
         var seed = _cluster[0].Get<GossipNode>().View.Local.Address;
         var id = _cluster.Hosts.Id;
-        return new("dotnet", [BesideToolTests.Tool, .. $"{command} -s {seed} -c {id} -o ServiceId={id} -t 1m".Split(' ')]);
+        return new("dotnet", [ExternalTableToolTests.Tool, .. $"{command} -s {seed} -c {id} -o ServiceId={id} -t 1m".Split(' ')]);
     }
 
     private async Task<string> RunAsync(string command, int exitCode = 0, string? input = null)

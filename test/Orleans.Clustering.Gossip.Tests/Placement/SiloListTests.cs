@@ -102,7 +102,7 @@ public sealed class SiloListTests : IAsyncDisposable
     {
         var seed = _cluster[0].Get<GossipNode>().View.Local.Address;
         var id = _cluster.Hosts.Id;
-        var start = new ProcessStartInfo("dotnet", [BesideToolTests.Tool, .. $"shell -s {seed} -c {id} -o ServiceId={id} -t 1m".Split(' ')]);
+        var start = new ProcessStartInfo("dotnet", [ExternalTableToolTests.Tool, .. $"shell -s {seed} -c {id} -o ServiceId={id} -t 1m".Split(' ')]);
         var result = await TestProcess.RunAsync(start, string.Join('\n', commands) + '\n');
         Assert.True(result.ExitCode == 0, $"{string.Join("; ", commands)}: {result}");
         return (result.Output.ReplaceLineEndings("\n"), result.Errors);

@@ -11,7 +11,7 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
     private static readonly Subscriber Sick = Subscriber.OfClass(GrainType.Create("sick"));
 
     private readonly DeliveryEngine _engine;
-    private readonly Queue<Lookup> _lookups = [];
+    private readonly Queue<SubscriberLookup> _lookups = [];
     private readonly List<Delivery> _deliveries = [];
     private readonly List<string> _removed = [];
     private Func<StreamId, Subscriber[]> _subscribers = static _ => [];
@@ -96,8 +96,8 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
         Publish("healthy", "shared");
         TakeDeliveries().FindAll(static delivery => delivery.Queue.Subscriber == Healthy).ForEach(delivery => _engine.OnDelivered(_now, delivery));
 
-        Assert.Empty(_engine.BeginCopies(_now, partition: 0, CopyRule.Usual));
-        var copy = Assert.Single(_engine.BeginCopies(_now + CopyRule.Usual.After, partition: 0, CopyRule.Usual));
+        Assert.Empty(_engine.BeginCopies(_now, partition: 0, CompactionRule.Usual));
+        var copy = Assert.Single(_engine.BeginCopies(_now + CompactionRule.Usual.After, partition: 0, CompactionRule.Usual));
 
         Assert.Equal([new WaitingSubscriber("sick", Skipped: 0)], Assert.Single(copy.Batches).Waiting!);
         Assert.Equal(["1"], _removed);
@@ -113,17 +113,17 @@ public sealed class DeliveryEngineTests : IDeliveryOutput
             [.. Enumerable.Range(1, 1000).Select(static number => new Subscriber(new(number, 0, 0, new byte[8]), GrainId.Create("viewer", "1")))];
         _subscribers = stream => stream.GetKeyAsString() == "news" ? audience : [Sick];
         Publish([.. Enumerable.Repeat("news", 100), "other"]);
-        Assert.Empty(_engine.BeginCopies(_now + CopyRule.Usual.After, partition: 0, CopyRule.Usual)); // so far, they are only slow
+        Assert.Empty(_engine.BeginCopies(_now + CompactionRule.Usual.After, partition: 0, CompactionRule.Usual)); // so far, they are only slow
         TakeDeliveries().ForEach(delivery => _engine.OnFailed(_now, delivery, new TimeoutException()));
 
-        var copies = _engine.BeginCopies(_now + CopyRule.Usual.After, partition: 0, CopyRule.Usual);
+        var copies = _engine.BeginCopies(_now + CompactionRule.Usual.After, partition: 0, CompactionRule.Usual);
 
         Assert.Equal([.. Enumerable.Repeat(1000, 8), 1], copies.Select(static copy => copy.Batches[0].Waiting!.Length));
     }
 
-    void IDeliveryOutput.Start(Call call)
+    void IDeliveryOutput.Start(RetriedCall call)
     {
-        if (call is Lookup lookup)
+        if (call is SubscriberLookup lookup)
         {
             _lookups.Enqueue(lookup);
         }

@@ -51,7 +51,7 @@ public sealed class StreamToolTests
         var stream = site.Implicit("bad").StreamId;
         var publishedAt = (long)HybridTimestamp.ToMicros(TimeProvider.System.GetUtcNow().AddSeconds(-61));
         StoredBatch[] batches = [StoredBatch.Create(serializer, stream, [0], context: null)];
-        var old = new QueuedCopy(Place: 1, publishedAt, serializer.SerializeToArray(batches));
+        var old = new RequeuedEntry(Place: 1, publishedAt, serializer.SerializeToArray(batches));
         site.Break("bad");
 
         await site.Store.Queues.AppendAsync(new([new(Partitions.KeyOf(StreamSite.Provider, Partitions.Of(stream)), old.Encode())], Limit: 4096), Token);
@@ -70,7 +70,7 @@ public sealed class StreamToolTests
     {
         var options = site.Node.Options;
         var arguments = $"{command} -s {site.Node.View.Local.Address} -c {options.ClusterName} -o ServiceId={options.ServiceId} -t 1m";
-        var result = await TestProcess.RunAsync(new("dotnet", [BesideToolTests.Tool, .. arguments.Split(' ')]), input: null);
+        var result = await TestProcess.RunAsync(new("dotnet", [ExternalTableToolTests.Tool, .. arguments.Split(' ')]), input: null);
         Assert.True(result.ExitCode == exitCode, $"gossip {command}: {result}");
         return result.Output + result.Errors;
     }

@@ -145,10 +145,10 @@ public sealed class StuckStreamTests
         var serializer = services.GetRequiredService<Serializer>();
         var batch = StoredBatch.Create(serializer, StreamId.Create("orders", "4711"), [7, 8], context: null) with { Index = 3, Waiting = [new("invoice", 1)] };
 
-        var written = new QueuedCopy(Place: 257, QueuedAt: 1000, serializer.SerializeToArray<StoredBatch[]>([batch])).Encode();
+        var written = new RequeuedEntry(Place: 257, QueuedAt: 1000, serializer.SerializeToArray<StoredBatch[]>([batch])).Encode();
 
         Assert.Equal(Stored, Convert.ToHexString(written));
-        var copy = QueuedCopy.Of(new StoredEntry("key", Kind: default, Convert.FromHexString(Stored), Version: 300));
+        var copy = RequeuedEntry.Of(new StoredEntry("key", Kind: default, Convert.FromHexString(Stored), Version: 300));
         var read = Assert.Single(serializer.Deserialize<StoredBatch[]>(copy.Value.Span)!);
         Assert.Equal((257, 1000, 3, new WaitingSubscriber("invoice", 1)), (copy.Place, copy.QueuedAt, read.Index, Assert.Single(read.Waiting!)));
         Assert.Equal([7, 8], read.ReadEvents(serializer));
@@ -171,7 +171,7 @@ public sealed class StuckStreamTests
     {
         var serializer = site.Cluster.Service<Serializer>(site.Cluster.Test.Silos[0]);
         var entries = await site.Store.ListAsync(QueueRules.Prefix, Token);
-        var copies = entries.Select(static entry => QueuedCopy.Of(new(entry.Key, Kind: default, entry.Value.ReadBytes(), entry.Version)));
+        var copies = entries.Select(static entry => RequeuedEntry.Of(new(entry.Key, Kind: default, entry.Value.ReadBytes(), entry.Version)));
         return [.. copies.SelectMany(copy => serializer.Deserialize<StoredBatch[]>(copy.Value.Span)!)];
     }
 

@@ -35,7 +35,7 @@ public sealed class DerivedReplyTests
 
     private static MessagePayload Answer<T>(ValueNode handler, T value)
     {
-        var reply = new ReplyFormat<T>(handler.Types).Encode(value, ValueUse.Sent);
+        var reply = new ReplyFormat<T>(handler.Types).Encode(value, ValuePurpose.Sent);
         var sent = BundleFormat.Close(reply);
         return BundleFormat.Open(sent.Kind, sent.Encoded).AsReply(reply.ReplyType, headers: null);
     }

@@ -90,7 +90,7 @@ public sealed class TwoFormTests
     {
         var bundle = StoredBundle.Open(PayloadKind.MessagePack, PayloadOf("without id").Encoded).Bundle!;
 
-        var room = new BundleReader<LaterRoom>(_silo.Orleans!, bundle, () => _plain.Decode<LaterRoom>(bundle.Common)).Read(ValueUse.Stored);
+        var room = new BundleReader<LaterRoom>(_silo.Orleans!, bundle, () => _plain.Decode<LaterRoom>(bundle.Common)).Read(ValuePurpose.Stored);
 
         Assert.Equal((7, "sea", 1234, 2), (room.Renamed, room.Note, room.Code, room.Beds));
     }
@@ -137,7 +137,7 @@ public sealed class TwoFormTests
             bytes = round % 3 == 0 ? bytes[..random.Next(bytes.Length)] : bytes;
             var opened = layout == "message" ? BundleFormat.Open(payload.Kind, bytes) : StoredBundle.Open(payload.Kind, bytes);
             _ = new StoreTransaction().Set("key", opened);
-            Assert.True(Record.Exception(() => _silo.Decode<Happened>(opened, ValueUse.Stored)) is null or PayloadException, Convert.ToHexString(bytes));
+            Assert.True(Record.Exception(() => _silo.Decode<Happened>(opened, ValuePurpose.Stored)) is null or PayloadException, Convert.ToHexString(bytes));
         }
     }
 

@@ -8,7 +8,7 @@ namespace Gossip.Tool;
 /// <param name="interrupts">The signals that the tool receives, which the commands get too.</param>
 /// <param name="grace">The value of <see cref="GraceOption"/>.</param>
 /// <param name="ending">Cancelled when the verb ends.</param>
-internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, CancellationToken ending)
+internal sealed class JobRunner(CtrlCHandler interrupts, TimeSpan? grace, CancellationToken ending)
 {
     /// <summary>The environment variable that passes the lock's fencing token to the command.</summary>
     public const string TokenVariable = "GOSSIP_LOCK_TOKEN";
@@ -102,7 +102,7 @@ internal sealed class JobRunner(Interrupts interrupts, TimeSpan? grace, Cancella
     {
         try
         {
-            return await InputLimit.OfCommandOutput.ReadAsync(job.Output!, CancellationToken.None);
+            return await BoundedInputReader.OfCommandOutput.ReadAsync(job.Output!, CancellationToken.None);
         }
         catch (ToolException)
         {

@@ -1,6 +1,6 @@
 namespace Gossip.Tool;
 
-internal enum Verdict
+internal enum Severity
 {
     Good,
     Note,
@@ -8,8 +8,8 @@ internal enum Verdict
 }
 
 /// <summary>One line of <c>gossip doctor</c>. The text of a problem says what to change.</summary>
-internal sealed record Finding(string Subject, Verdict Verdict, string Text)
+internal sealed record Finding(string Subject, Severity Verdict, string Text)
 {
     public override string ToString() =>
-        $"{Verdict switch { Verdict.Good => "ok     ", Verdict.Note => "note   ", _ => "PROBLEM" }}  {TableVerb.NameOf(Subject)}: {Text}";
+        $"{Verdict switch { Severity.Good => "ok     ", Severity.Note => "note   ", _ => "PROBLEM" }}  {TableVerb.NameOf(Subject)}: {Text}";
 }

@@ -27,10 +27,10 @@ internal static class GrainConnectionCheck
                 + "Set Gossip:GrainConnections to Encrypted there too.");
         }
 
-        return [new(Subject, Verdict.Good, silos.Contains(SiloMetadata.Encrypted) ? "They need the key, and are encrypted." : "They need the key.")];
+        return [new(Subject, Severity.Good, silos.Contains(SiloMetadata.Encrypted) ? "They need the key, and are encrypted." : "They need the key.")];
     }
 
-    private static Finding[] Note(string text) => [new(Subject, Verdict.Note, text)];
+    private static Finding[] Note(string text) => [new(Subject, Severity.Note, text)];
 
     private static string NamesOf(IEnumerable<ClusterMember> silos) => string.Join(", ", silos.Select(static silo => silo.Name));
 }

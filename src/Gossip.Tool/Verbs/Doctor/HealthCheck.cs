@@ -17,6 +17,6 @@ internal static class HealthCheck
 
     /// <summary>A Degraded member works, so this is only a note. The other checks decide what is a problem.</summary>
     private static Finding Describe(string names, string? problems) => problems is null
-        ? new(Subject, Verdict.Note, $"There is no report from {names}, which may be overloaded. Read the health check there.")
-        : new(Subject, Verdict.Note, $"On {names}: {problems}");
+        ? new(Subject, Severity.Note, $"There is no report from {names}, which may be overloaded. Read the health check there.")
+        : new(Subject, Severity.Note, $"On {names}: {problems}");
 }

@@ -6,17 +6,17 @@ internal static class MajorityCheck
     /// <param name="call">The call.</param>
     /// <param name="node">The tool's node.</param>
     /// <param name="expectsTable">Whether the application's options have a table. Otherwise a cluster without one is fine.</param>
-    public static async Task<IEnumerable<Finding>> RunAsync(Call call, GossipNode node, bool expectsTable)
+    public static async Task<IEnumerable<Finding>> RunAsync(VerbContext call, GossipNode node, bool expectsTable)
     {
-        await SiloWait.UntilMembersAreKnownAsync(call, node);
+        await SiloDiscoveryWaiter.UntilMembersAreKnownAsync(call, node);
         var hasTable = (await node.GetTableStatusAsync(call.Token)).IsFounded;
         if (!expectsTable && !hasTable && !await TableVerb.DoMembersExpectTableAsync(call, node))
         {
-            return [new(TableVerb.Table, Verdict.Note, "No member has a table. That is fine unless you use locks, the store or UseGossipClustering().")];
+            return [new(TableVerb.Table, Severity.Note, "No member has a table. That is fine unless you use locks, the store or UseGossipClustering().")];
         }
 
         var errors = await TableVerb.ProbeAsync(call, node, isLocksOnly: false);
-        await SiloWait.UntilMembersAreKnownAsync(call, node);
+        await SiloDiscoveryWaiter.UntilMembersAreKnownAsync(call, node);
         var status = await node.GetTableStatusAsync(call.Token);
         Finding[] table =
         [
@@ -33,7 +33,7 @@ internal static class MajorityCheck
     }
 
     public static IEnumerable<Finding> CountMachines(TableStatus status) => status.IsAvailable
-        ? [new("machines", TableVerb.CountMachinesThatMayFail(status) > 0 ? Verdict.Good : Verdict.Note, TableVerb.DescribeMachines(status))]
+        ? [new("machines", TableVerb.CountMachinesThatMayFail(status) > 0 ? Severity.Good : Severity.Note, TableVerb.DescribeMachines(status))]
         : [];
 
     /// <summary>An only voter cannot be spread.</summary>
@@ -41,7 +41,7 @@ internal static class MajorityCheck
         .Where(zone => zone.Key.Length > 0 && zone.Count() > Math.Max(1, status.Voters.Length / 2))
         .Select(zone => new Finding(
             "zones",
-            Verdict.Note,
+            Severity.Note,
             $"{zone.Count()} of {status.Voters.Length} voters are in the zone '{zone.Key}': "
             + $"{string.Join(", ", zone.Select(static voter => voter.Node.DisplayName))}. If that zone is lost, "
             + "the table and the store need a manual recovery. Run nodes in three zones, so that the voters spread out."));
@@ -51,19 +51,19 @@ internal static class MajorityCheck
         if (isRead)
         {
             return status.Diagnosis.Length == 0
-                ? new(subject, Verdict.Good, $"All voters are available ({status.Voters.Length}).")
-                : new(subject, Verdict.Note, $"A majority is available, but not all voters: {status.Diagnosis}");
+                ? new(subject, Severity.Good, $"All voters are available ({status.Voters.Length}).")
+                : new(subject, Severity.Note, $"A majority is available, but not all voters: {status.Diagnosis}");
         }
 
         if (!status.IsFounded)
         {
-            return new(subject, Verdict.Problem, $"There is no majority. {status.Diagnosis}");
+            return new(subject, Severity.Problem, $"There is no majority. {status.Diagnosis}");
         }
 
         // The diagnosis advises a recovery if members report that the voters are missing. Silence towards this tool proves nothing.
         var summary = status.HasQuorum
             ? "A majority seems alive, but did not respond. See the voters' logs, and check that this machine reaches their AdvertiseAddress."
             : "There is no majority.";
-        return new(subject, Verdict.Problem, $"{summary} {status.Diagnosis}".TrimEnd());
+        return new(subject, Severity.Problem, $"{summary} {status.Diagnosis}".TrimEnd());
     }
 }

@@ -19,17 +19,17 @@ internal static class MemberCheck
     {
         var members = node.View.Members.Where(static member => !member.IsLocal).ToList();
         var present = members.FindAll(static member => member.IsPresent);
-        var answers = await Task.WhenAll(present.Select(member => MemberAnswer.AskAsync(node, member, timeout, cancellationToken)));
+        var answers = await Task.WhenAll(present.Select(member => MemberActivitySample.AskAsync(node, member, timeout, cancellationToken)));
         var datagramFindings = await Task.WhenAll(present.Select(async member =>
             FindDatagramProblem(await node.ExplainAsync(member.Id, cancellationToken), TimeProvider.System.GetUtcNow()) is { } problem
-                ? new Finding(Subject(member), Verdict.Note, problem)
+                ? new Finding(Subject(member), Severity.Note, problem)
                 : null));
         var dead = members.Where(static member => member.State == MemberState.Dead);
         var deaths = await Task.WhenAll(dead.Select(member => node.ExplainAsync(member.Id, cancellationToken)));
-        var successors = Replacements.Find(members, [.. deaths.OfType<Explanation>()]);
+        var successors = ReplacementSiloFinder.Find(members, [.. deaths.OfType<Explanation>()]);
         var silent = await node.Messages.HostLink.FindSilentSilosAsync(cancellationToken);
         return members.SelectMany(member => silent.FirstOrDefault(silo => silo.Address == SiloMetadata.AddressOf(member)) is { } silence
-                ? [new Finding(Subject(member), Verdict.Problem, silence.ToString())]
+                ? [new Finding(Subject(member), Severity.Problem, silence.ToString())]
                 : Examine(member, successors.GetValueOrDefault(member.Id), options))
             .Concat(answers.Select(CompareClocks))
             .Concat(answers.Select(static answer => FindSlowDisk(Subject(answer.Member), answer.Activity)).OfType<Finding>())
@@ -58,14 +58,14 @@ internal static class MemberCheck
 
         var taken = string.Create(CultureInfo.InvariantCulture, $"flush to its data directory took {flush.TotalSeconds:0.0} s");
         return activity.IsSlowFlushSingle
-            ? new(subject, Verdict.Note, $"One {taken}. A pause of its process looks the same. If it happens again, check the disk.")
-            : new(subject, Verdict.Problem, $"A {taken}. Give the directory a faster or less busy disk.");
+            ? new(subject, Severity.Note, $"One {taken}. A pause of its process looks the same. If it happens again, check the disk.")
+            : new(subject, Severity.Problem, $"A {taken}. Give the directory a faster or less busy disk.");
     }
 
     /// <summary>
     /// Names the members whose profile is not the most common one. The configured profile only breaks a tie, because the tool often runs with defaults.
     /// </summary>
-    private static IEnumerable<Finding> CompareProfiles(MemberAnswer[] answers, GossipProfile configured)
+    private static IEnumerable<Finding> CompareProfiles(MemberActivitySample[] answers, GossipProfile configured)
     {
         var groups = answers.Where(static answer => answer.Activity?.Profile is not null)
             .GroupBy(static answer => answer.Activity!.Profile!.Value, static answer => answer.Member)
@@ -79,33 +79,33 @@ internal static class MemberCheck
         var others = $"{usual.Count()} {(usual.Count() == 1 ? "other member has" : "other members have")} {usual.Key}";
         var findings = groups.Skip(1).SelectMany(group => group.Select(member => new Finding(
             Subject(member),
-            Verdict.Problem,
+            Severity.Problem,
             $"Its Profile is {group.Key}, but {others}. Set the same Profile on all nodes, or they may suspect healthy members.")));
         return usual.Key == configured ? findings : findings.Concat(usual.Select(member =>
-            new Finding(Subject(member), Verdict.Note, $"Its Profile is {usual.Key}, but here it is {configured}. All nodes must have the same Profile.")));
+            new Finding(Subject(member), Severity.Note, $"Its Profile is {usual.Key}, but here it is {configured}. All nodes must have the same Profile.")));
     }
 
     /// <summary>
     /// Compares a member's clock with the local clock. If the member's time falls between sending the request and receiving the reply, the difference
     /// counts as zero.
     /// </summary>
-    private static Finding CompareClocks(MemberAnswer answer)
+    private static Finding CompareClocks(MemberActivitySample answer)
     {
         var subject = Subject(answer.Member);
         if (answer.Activity?.Time is not { } time)
         {
-            return new(subject, Verdict.Note, "It did not report its time. It may be overloaded.");
+            return new(subject, Severity.Note, "It did not report its time. It may be overloaded.");
         }
 
         var isBehind = time < answer.Before;
         var difference = isBehind ? answer.Before - time : time - answer.After; // negative between the request and the reply
         if (difference <= ClockTolerance)
         {
-            return new(subject, Verdict.Good, "Its clock agrees with that of this machine.");
+            return new(subject, Severity.Good, "Its clock agrees with that of this machine.");
         }
 
         var direction = isBehind ? "behind" : "ahead of";
-        return new(subject, Verdict.Problem, string.Create(
+        return new(subject, Severity.Problem, string.Create(
             CultureInfo.InvariantCulture,
             $"Its clock is {difference.TotalSeconds:0.0} s {direction} that of this machine. Synchronise both with NTP, for example with chrony."));
     }
@@ -117,17 +117,18 @@ internal static class MemberCheck
         var subject = Subject(member);
         yield return member.State switch
         {
-            MemberState.Alive or MemberState.Leaving => new(subject, Verdict.Good, $"It is {member.State}."),
-            MemberState.Left => new(subject, Verdict.Good, "It has left."),
-            MemberState.Dead when successor is not null => new(subject, Verdict.Note, $"Its silo is dead, and was replaced by {Subject(successor)}."),
+            MemberState.Alive or MemberState.Leaving => new(subject, Severity.Good, $"It is {member.State}."),
+            MemberState.Left => new(subject, Severity.Good, "It has left."),
+            MemberState.Dead when successor is not null => new(subject, Severity.Note, $"Its silo is dead, and was replaced by {Subject(successor)}."),
             MemberState.Dead =>
-                new(subject, Verdict.Problem, "It is dead: it crashed, or the others cannot reach that address. "
+                new(subject, Severity.Problem, "It is dead: it crashed, or the others cannot reach that address. "
                     + "If it is running, set its AdvertiseAddress to an address that they can reach, and open UDP and TCP."),
-            _ => new(subject, Verdict.Note, $"It is {member.State}."),
+            _ => new(subject, Severity.Note, $"It is {member.State}."),
         };
         if (member.IsPresent && member.ApplicationVersion != options.ApplicationVersion)
         {
-            yield return new(subject, Verdict.Note, $"Its ApplicationVersion is '{member.ApplicationVersion}', but here it is '{options.ApplicationVersion}'.");
+            yield return new(
+                subject, Severity.Note, $"Its ApplicationVersion is '{member.ApplicationVersion}', but here it is '{options.ApplicationVersion}'.");
         }
     }
 }

@@ -10,13 +10,13 @@ internal static class OptionCheck
     {
         yield return new(
             "names",
-            Verdict.Good,
+            Severity.Good,
             $"ClusterName is '{options.ClusterName}'{(options.ServiceId.Length > 0 ? $", ServiceId is '{options.ServiceId}'" : "")}. "
             + "They must be the same on all nodes.");
         var keys = options.EncryptionKeys.Select(static key => GossipKeys.Describe(key)).Select(static key => $"{key.Id} ({key.Fingerprint})");
         yield return options.EncryptionKeys.Count > 0
-            ? new("keys", Verdict.Good, $"{string.Join(", ", keys)}. All nodes must have the first key.")
-            : new("keys", Verdict.Note, "No keys are configured, so traffic is not encrypted, and nodes with EncryptionKeys refuse this node.");
+            ? new("keys", Severity.Good, $"{string.Join(", ", keys)}. All nodes must have the first key.")
+            : new("keys", Severity.Note, "No keys are configured, so traffic is not encrypted, and nodes with EncryptionKeys refuse this node.");
         yield return CheckBindAddress(options, silo);
     }
 
@@ -25,18 +25,18 @@ internal static class OptionCheck
     {
         if (options.BindAddress is null && silo is not null)
         {
-            return new("port", Verdict.Good, $"This machine listens at {silo.Listener}, the gossip port of its silo.");
+            return new("port", Severity.Good, $"This machine listens at {silo.Listener}, the gossip port of its silo.");
         }
 
         if (options.BindAddress is null)
         {
-            return new("port", Verdict.Note, "BindAddress is not set, so the node listens on loopback, and other machines cannot reach it. "
+            return new("port", Severity.Note, "BindAddress is not set, so the node listens on loopback, and other machines cannot reach it. "
                 + "A client needs no address, and a silo with AddGossip() listens at its own.");
         }
 
         if (!IPEndPoint.TryParse(options.BindAddress, out var endpoint) || endpoint.Port == 0)
         {
-            return new("port", Verdict.Note, $"BindAddress is {options.BindAddress}. It was not tested, because it is not an IP address with a fixed port.");
+            return new("port", Severity.Note, $"BindAddress is {options.BindAddress}. It was not tested, because it is not an IP address with a fixed port.");
         }
 
         try
@@ -45,20 +45,20 @@ internal static class OptionCheck
             using var udp = new Socket(endpoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
             tcp.Bind(endpoint);
             udp.Bind(endpoint);
-            return new("port", Verdict.Good, $"{endpoint} is free for both TCP and UDP.");
+            return new("port", Severity.Good, $"{endpoint} is free for both TCP and UDP.");
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
             return new(
                 "port",
-                Verdict.Note,
+                Severity.Note,
                 $"{endpoint} is in use. That is expected if the node is running. Otherwise, stop the other process or change BindAddress.");
         }
         catch (SocketException e)
         {
             return new(
                 "port",
-                Verdict.Problem,
+                Severity.Problem,
                 $"This machine cannot listen at {endpoint}: {e.Message}. Set BindAddress to an address of this machine, or to 0.0.0.0:{endpoint.Port}.");
         }
     }

@@ -15,11 +15,11 @@ internal static class ReachCheck
     {
         if (await AddressCheck.FindAsync(node, member, member.Address, cancellationToken) is { } fault)
         {
-            return new("address", Verdict.Problem, fault);
+            return new("address", Severity.Problem, fault);
         }
 
         // A firewall may block the silo ports for this machine on purpose. So this is a problem only while a silo is still trying to join.
-        var verdict = node.View.Present.Any(SiloMetadata.IsStarting) ? Verdict.Problem : Verdict.Note;
+        var verdict = node.View.Present.Any(SiloMetadata.IsStarting) ? Severity.Problem : Severity.Note;
         return AddressCheck.SiloEndpointOf(member) is { } silo && await AddressCheck.FindAsync(node, member, silo, cancellationToken) is { } siloFault
             ? new("address", verdict, siloFault)
             : null;

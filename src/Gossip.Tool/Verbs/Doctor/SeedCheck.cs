@@ -31,17 +31,17 @@ internal static class SeedCheck
             }
         }
 
-        return (seeds, problems.ConvertAll(static problem => new Finding("seeds", Verdict.Problem, problem)));
+        return (seeds, problems.ConvertAll(static problem => new Finding("seeds", Severity.Problem, problem)));
     }
 
     public static async Task<IEnumerable<Finding>> JoinAsync(GossipNode node, List<string> seeds, CancellationToken cancellationToken) =>
         seeds.Count == 0 ? [DescribeNoSeeds(node)] : (await node.JoinAsync(seeds, cancellationToken)).Select(static result => new Finding(
-            "seed", result.Succeeded ? Verdict.Good : Verdict.Problem, result.Error?.Message ?? $"{result.Address} answers, and accepts this node."));
+            "seed", result.Succeeded ? Severity.Good : Severity.Problem, result.Error?.Message ?? $"{result.Address} answers, and accepts this node."));
 
     private static Finding DescribeNoSeeds(GossipNode node) => MemberHelpers.SeesOthers(node)
-        ? new("seeds", Verdict.Note, "No seed is configured, so only nodes on this machine find each other. For several machines, set Gossip:Seeds. "
+        ? new("seeds", Severity.Note, "No seed is configured, so only nodes on this machine find each other. For several machines, set Gossip:Seeds. "
             + "Silos with AddGossip() need no seeds.")
-        : new("seeds", Verdict.Problem, "No seed is configured, and no member of this cluster was found on this machine. "
+        : new("seeds", Severity.Problem, "No seed is configured, and no member of this cluster was found on this machine. "
             + "Start one, set Gossip:Seeds, or pass an address with --seed. If a node runs here, --seed 127.0.0.1:11511 shows why it refuses.");
 
     private static string? FindError(string seed)

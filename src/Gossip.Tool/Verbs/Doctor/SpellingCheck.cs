@@ -30,17 +30,17 @@ internal static class SpellingCheck
     {
         var (unknown, warnings) = OptionNames.Check(section, otherKeys);
         return unknown.Where(static key => !key.IsComment)
-            .Select(key => new Finding(Subject, Verdict.Problem, $"{Locate(application, key.Path)} is not an option, and has no effect.{key.Suggestion}"))
-            .Concat(warnings.Select(static warning => new Finding(Subject, Verdict.Note, warning)));
+            .Select(key => new Finding(Subject, Severity.Problem, $"{Locate(application, key.Path)} is not an option, and has no effect.{key.Suggestion}"))
+            .Concat(warnings.Select(static warning => new Finding(Subject, Severity.Note, warning)));
     }
 
     private static IEnumerable<Finding> FindMisspelledSections(IConfigurationRoot application, IConfiguration parent, string path) => parent.GetChildren()
         .Where(section => SpellingSuggestion.Distance(section.Path, path) is > 0 and <= MaxSectionDistance
             && section.GetChildren().Any(static child => OptionNames.IsOption(child.Key)))
-        .Select(section => new Finding(Subject, Verdict.Problem, $"The section {Locate(application, section.Path)} has no effect. Did you mean {path}?"));
+        .Select(section => new Finding(Subject, Severity.Problem, $"The section {Locate(application, section.Path)} has no effect. Did you mean {path}?"));
 
     private static IEnumerable<Finding> FindWrongSeparators(IConfigurationRoot application) => VariableNameCheck.Find(application)
-        .Select(slip => new Finding(Subject, Verdict.Problem, VariableNameCheck.Describe(Locate(application, slip.Key), slip.Meant)));
+        .Select(slip => new Finding(Subject, Severity.Problem, VariableNameCheck.Describe(Locate(application, slip.Key), slip.Meant)));
 
     private static string Locate(IConfigurationRoot application, string path) =>
         application.Providers.Last(provider => provider.TryGet(path, out _) || provider.GetChildKeys([], path).Any()) is JsonConfigurationProvider file

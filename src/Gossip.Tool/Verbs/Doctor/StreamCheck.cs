@@ -12,6 +12,6 @@ internal static class StreamCheck
         var reply = await node.AskStreamReadersAsync(new(BacklogVerb.List) { Limit = MaxNamed }, timeout, cancellationToken);
         var now = TimeProvider.System.GetUtcNow();
         return reply.Streams.Where(row => now - row.Since >= BacklogRow.Overdue).Select(row => new Finding(
-            "streams", Verdict.Problem, $"{row.Describe(now)} Fix the subscriber, or run `gossip streams` to list all, and to skip or discard events."));
+            "streams", Severity.Problem, $"{row.Describe(now)} Fix the subscriber, or run `gossip streams` to list all, and to skip or discard events."));
     }
 }

@@ -154,7 +154,7 @@ public readonly struct MessagePayload
         }
 
         using var buffer = PayloadBuffer.Rent();
-        ReadBack.Encode(MessagePackCodec.Default, buffer, value, PayloadContracts.ForUnregistered<T>(), EncodingOptions.None);
+        RoundTripValidator.Encode(MessagePackCodec.Default, buffer, value, PayloadContracts.ForUnregistered<T>(), EncodingOptions.None);
         return new MessagePayload(PayloadKind.MessagePack, buffer.Written).Copy();
     }
 
@@ -244,7 +244,7 @@ public readonly struct MessagePayload
             case PayloadKind.Bytes:
                 return Encoded.ToArray();
             case PayloadKind.Json:
-                return PlainValue.From(ReadJson());
+                return UntypedValueConverter.From(ReadJson());
             default:
                 Expect(PayloadKind.MessagePack);
                 return MessagePackCodec.DecodePlain(Encoded);

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Gossip.Primitives;
 
 /// <summary>An item of a <see cref="DeadlineQueue{T}"/>. It holds its own links, so that adding it allocates nothing.</summary>
-internal abstract class Expiring
+internal abstract class DeadlineQueueNode
 {
     /// <summary>The time at which the item expires, on the monotonic clock. It must not change while the item is in a queue.</summary>
     public Instant Deadline { get; set; }
@@ -11,9 +11,9 @@ internal abstract class Expiring
     /// <summary>Rises with each item that its queue gets.</summary>
     public long Position { get; set; }
 
-    public Expiring? Earlier { get; set; }
+    public DeadlineQueueNode? Earlier { get; set; }
 
-    public Expiring? Later { get; set; }
+    public DeadlineQueueNode? Later { get; set; }
 }
 
 /// <summary>
@@ -21,14 +21,14 @@ internal abstract class Expiring
 /// into a tree. Not thread-safe.
 /// </summary>
 internal sealed class DeadlineQueue<T>
-    where T : Expiring
+    where T : DeadlineQueueNode
 {
-    private static readonly Comparer<Expiring> ByDeadline =
-        Comparer<Expiring>.Create(static (a, b) => (a.Deadline, a.Position).CompareTo((b.Deadline, b.Position)));
+    private static readonly Comparer<DeadlineQueueNode> ByDeadline =
+        Comparer<DeadlineQueueNode>.Create(static (a, b) => (a.Deadline, a.Position).CompareTo((b.Deadline, b.Position)));
 
-    private readonly SortedSet<Expiring> _outOfOrder = new(ByDeadline);
-    private Expiring? _head;
-    private Expiring? _tail;
+    private readonly SortedSet<DeadlineQueueNode> _outOfOrder = new(ByDeadline);
+    private DeadlineQueueNode? _head;
+    private DeadlineQueueNode? _tail;
     private long _added;
 
     /// <summary><see cref="Instant.Never"/> if the queue is empty.</summary>
@@ -73,7 +73,7 @@ internal sealed class DeadlineQueue<T>
         return item is not null && item.Deadline <= now;
     }
 
-    private Expiring? FindFirst()
+    private DeadlineQueueNode? FindFirst()
     {
         if (_outOfOrder.Min is not { } other)
         {
@@ -83,7 +83,7 @@ internal sealed class DeadlineQueue<T>
         return _head is not null && ByDeadline.Compare(_head, other) < 0 ? _head : other;
     }
 
-    private void Append(Expiring item)
+    private void Append(DeadlineQueueNode item)
     {
         item.Earlier = _tail;
         _tail?.Later = item;
@@ -91,7 +91,7 @@ internal sealed class DeadlineQueue<T>
         _head ??= item;
     }
 
-    private void Unlink(Expiring item)
+    private void Unlink(DeadlineQueueNode item)
     {
         item.Earlier?.Later = item.Later;
         item.Later?.Earlier = item.Earlier;

@@ -20,7 +20,7 @@ internal enum PacketKind : byte
     Refusal = 2,
 
     /// <summary>Messages between proposers, acceptors and their clients. They are sent only over connections, never as datagrams.</summary>
-    Agreement = 3,
+    Paxos = 3,
 
     /// <summary>Frames of byte streams. They do not pass through the pump.</summary>
     Stream = 4,
@@ -32,9 +32,9 @@ internal enum PacketKind : byte
     Bypass = 5,
 
     /// <summary>A packet between two silos, on a connection that carries no other kind. It is sealed like <see cref="Bypass"/>.</summary>
-    Lifeline = 6,
+    Liveness = 6,
 
-    /// <summary>The copy of a small <see cref="Agreement"/> packet on a bypass. It is sealed like <see cref="Bypass"/>.</summary>
+    /// <summary>The copy of a small <see cref="Paxos"/> packet on a bypass. It is sealed like <see cref="Bypass"/>.</summary>
     PaxosBypass = 7,
 }
 
@@ -83,7 +83,7 @@ internal readonly record struct PacketHeader(byte Version, PacketKind Kind, byte
 
     /// <summary>Whether a packet travels on a connection apart, and so can overtake frames that were sealed before it.</summary>
     public static bool Overtakes(ReadOnlySpan<byte> packet) =>
-        packet.Length >= Size && (PacketKind)packet[KindOffset] is PacketKind.Bypass or PacketKind.Lifeline or PacketKind.PaxosBypass;
+        packet.Length >= Size && (PacketKind)packet[KindOffset] is PacketKind.Bypass or PacketKind.Liveness or PacketKind.PaxosBypass;
 
     public static void WriteKind(Span<byte> packet, PacketKind kind) => packet[KindOffset] = (byte)kind;
 

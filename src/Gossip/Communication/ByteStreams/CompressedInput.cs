@@ -31,7 +31,7 @@ internal sealed class CompressedInput : PipeReader
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException && !_isComplete)
         {
-            var ending = StreamEnd.ProtocolViolation($"the received bytes cannot be decompressed: {e.Message}");
+            var ending = StreamTermination.ProtocolViolation($"the received bytes cannot be decompressed: {e.Message}");
             _stream.Fail(ending);
             throw new StreamAbortedException(_stream.Peer, ending);
         }

@@ -103,7 +103,7 @@ public sealed class GossipStream : IGossipStream
     public Stream AsStream() => new StreamAdapter(this);
 
     /// <inheritdoc/>
-    public void Abort(Exception? reason = null) => Fail(StreamEnd.FromException(reason));
+    public void Abort(Exception? reason = null) => Fail(StreamTermination.FromException(reason));
 
     /// <summary>
     /// Releases the stream. If <see cref="Output"/> is complete, written bytes are still sent, and unread bytes are dropped. Otherwise the stream is
@@ -137,7 +137,7 @@ public sealed class GossipStream : IGossipStream
         lock (_link.Gate)
         {
             _inputPipe.Writer.Complete();
-            _state.StopReading(error is null ? null : StreamEnd.FromException(error));
+            _state.StopReading(error is null ? null : StreamTermination.FromException(error));
             _link.Schedule(this);
         }
     }
@@ -164,7 +164,7 @@ public sealed class GossipStream : IGossipStream
             _isOutputComplete = true;
             if (error is not null)
             {
-                _state.EndSending(StreamEnd.FromException(error));
+                _state.EndSending(StreamTermination.FromException(error));
             }
 
             _link.Schedule(this);
@@ -172,7 +172,7 @@ public sealed class GossipStream : IGossipStream
     }
 
     /// <summary>Aborts both directions on both sides.</summary>
-    internal void Fail(in StreamEnd ending)
+    internal void Fail(in StreamTermination ending)
     {
         lock (_link.Gate)
         {
@@ -186,7 +186,7 @@ public sealed class GossipStream : IGossipStream
         {
             if (!_isOutputComplete && !_isOutputStopped)
             {
-                FailLocked(StreamEnd.Disposed, notifyPeer: true);
+                FailLocked(StreamTermination.Disposed, notifyPeer: true);
             }
         }
     }
@@ -196,7 +196,7 @@ public sealed class GossipStream : IGossipStream
     /// <summary>Aborts both directions on this side.</summary>
     /// <param name="ending">The reason.</param>
     /// <param name="notifyPeer">Whether to abort the stream on the other side, too.</param>
-    internal void FailLocked(in StreamEnd ending, bool notifyPeer)
+    internal void FailLocked(in StreamTermination ending, bool notifyPeer)
     {
         if (!_hasFailed && !_state.IsFinished)
         {
@@ -229,7 +229,7 @@ public sealed class GossipStream : IGossipStream
         if (problem is not null)
         {
             _link.OnViolation(problem);
-            FailLocked(StreamEnd.ProtocolViolation(problem), notifyPeer: true);
+            FailLocked(StreamTermination.ProtocolViolation(problem), notifyPeer: true);
             return;
         }
 
@@ -243,7 +243,7 @@ public sealed class GossipStream : IGossipStream
                 StopOutput(frame.Ending is { } stop ? new StreamAbortedException(Peer, stop) : null);
                 break;
             case MessageKind.StreamReset:
-                FailLocked(frame.Ending ?? StreamEnd.FromException(null), notifyPeer: false);
+                FailLocked(frame.Ending ?? StreamTermination.FromException(null), notifyPeer: false);
                 break;
         }
 

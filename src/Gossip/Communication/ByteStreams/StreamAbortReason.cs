@@ -38,7 +38,7 @@ public sealed class StreamAbortedException : GossipException
         Reason = reason;
     }
 
-    internal StreamAbortedException(NodeInstance peer, in StreamEnd ending)
+    internal StreamAbortedException(NodeInstance peer, in StreamTermination ending)
         : this(peer, ending.Reason, ending.Text)
     {
     }

@@ -35,7 +35,7 @@ internal sealed class StreamHandlers(INodeContext host, MessagingService message
                 host.Logger.StreamHandlerFailed(stream.Type, stream.Peer, e);
             }
 
-            stream.Fail(StreamEnd.FromHandlerException(e));
+            stream.Fail(StreamTermination.FromHandlerException(e));
         }
 
         await stream.DisposeAsync().ConfigureAwait(false);

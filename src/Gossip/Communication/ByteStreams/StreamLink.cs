@@ -13,7 +13,7 @@ internal sealed class StreamLink(
     ITransportConnection connection, NodeInstance self, NodeInstance peer, int window, INodeContext host, StreamCounters counters)
 {
     private readonly Dictionary<StreamKey, GossipStream> _streams = [];
-    private readonly StreamSchedule<GossipStream> _schedule = new();
+    private readonly StreamScheduler<GossipStream> _schedule = new();
     private bool _isClosed;
 
     /// <summary>The lock for all streams of the connection. It is held while frames are queued on the connection, but never while user code runs.</summary>
@@ -57,7 +57,7 @@ internal sealed class StreamLink(
             _streams.Add(stream.Key, stream);
             if (_isClosed)
             {
-                stream.FailLocked(StreamEnd.ConnectionLost, notifyPeer: false);
+                stream.FailLocked(StreamTermination.ConnectionLost, notifyPeer: false);
             }
 
             Schedule(stream);
@@ -91,7 +91,7 @@ internal sealed class StreamLink(
     /// <summary>Aborts all streams.</summary>
     /// <param name="ending">The reason.</param>
     /// <param name="notifyPeer">Whether to abort them on the other side, too. False when the connection has ended.</param>
-    public void FailAll(in StreamEnd ending, bool notifyPeer)
+    public void FailAll(in StreamTermination ending, bool notifyPeer)
     {
         lock (Gate)
         {

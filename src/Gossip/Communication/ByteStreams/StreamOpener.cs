@@ -46,7 +46,7 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
             await ((Task)pending.Done.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (pending.Done.Task.IsCompletedSuccessfully)
             {
-                (await pending.Done.Task.ConfigureAwait(false)).Fail(StreamEnd.OpenAbandoned); // the answer arrived at the same time
+                (await pending.Done.Task.ConfigureAwait(false)).Fail(StreamTermination.OpenAbandoned); // the answer arrived at the same time
             }
 
             throw;
@@ -88,7 +88,7 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
         {
             if (view.IsGone(pending.Target))
             {
-                pending.Fail(new MemberUnreachableException(pending.Target, StreamEnd.MemberGone.Text));
+                pending.Fail(new MemberUnreachableException(pending.Target, StreamTermination.MemberGone.Text));
             }
         }
     }
@@ -124,7 +124,7 @@ internal sealed class StreamOpener(INodeContext host, CancellationToken stopped)
         var view = host.View;
         if (view.IsGone(target))
         {
-            pending.Fail(new MemberUnreachableException(target, StreamEnd.MemberGone.Text));
+            pending.Fail(new MemberUnreachableException(target, StreamTermination.MemberGone.Text));
             return;
         }
 

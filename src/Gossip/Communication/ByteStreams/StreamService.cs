@@ -114,7 +114,7 @@ internal sealed class StreamService : INodeService
         _opener.FailAll(static () => new GossipStoppedException());
         foreach (var link in _links.Values)
         {
-            link.FailAll(StreamEnd.Stopping, notifyPeer: true);
+            link.FailAll(StreamTermination.Stopping, notifyPeer: true);
         }
 
         _keepAlive.Stop();
@@ -129,7 +129,7 @@ internal sealed class StreamService : INodeService
         {
             if (view.IsGone(link.Peer))
             {
-                link.FailAll(StreamEnd.MemberGone, notifyPeer: true); // the member left without ending its streams
+                link.FailAll(StreamTermination.MemberGone, notifyPeer: true); // the member left without ending its streams
             }
             else if (link.Count > 0)
             {
@@ -163,7 +163,7 @@ internal sealed class StreamService : INodeService
         }
         else if (linkEvent.Kind == LinkEventKind.Closed && _links.TryRemove(linkEvent.Connection.Id, out link))
         {
-            link.FailAll(StreamEnd.ConnectionLost, notifyPeer: false);
+            link.FailAll(StreamTermination.ConnectionLost, notifyPeer: false);
         }
     }
 
@@ -180,7 +180,7 @@ internal sealed class StreamService : INodeService
             var isGone = view.IsGone(link.Peer) && view.Find(link.Peer.Id)?.State != MemberState.Left;
             if (isGone || hasLeft || view.Local.Instance != link.Self)
             {
-                link.FailAll(StreamEnd.MemberGone, notifyPeer: true);
+                link.FailAll(StreamTermination.MemberGone, notifyPeer: true);
             }
         }
     }
@@ -346,7 +346,7 @@ internal sealed class StreamService : INodeService
     {
         Span<byte> packet = stackalloc byte[MaxRefusalSize];
         var size = StreamPacket.WriteFrame(
-            packet, Header, MessageKind.StreamReset, new StreamKey(number, IsLocallyOpened: true), ending: StreamEnd.OpenAbandoned);
+            packet, Header, MessageKind.StreamReset, new StreamKey(number, IsLocallyOpened: true), ending: StreamTermination.OpenAbandoned);
         if (!connection.TrySend(packet[..size]))
         {
             connection.Close(new IOException("A stream reset could not be queued, because the peer is not reading from the connection."));
@@ -366,7 +366,7 @@ internal sealed class StreamService : INodeService
                 return link;
             }
 
-            link.FailAll(StreamEnd.MemberGone, notifyPeer: false);
+            link.FailAll(StreamTermination.MemberGone, notifyPeer: false);
         }
 
         link = new StreamLink(connection, _host.Self, sender, _options.Window, _host, Counters);

@@ -23,7 +23,7 @@ internal enum StreamFrameKind
 /// </param>
 /// <param name="Length">In a data frame, the number of bytes.</param>
 /// <param name="Ending">The reason for an early end.</param>
-internal readonly record struct OutgoingStreamFrame(StreamFrameKind Kind, long Offset = 0, int Length = 0, StreamEnd? Ending = null);
+internal readonly record struct OutgoingStreamFrame(StreamFrameKind Kind, long Offset = 0, int Length = 0, StreamTermination? Ending = null);
 
 /// <summary>
 /// The protocol state of one side of a stream: the offset, flow-control credit and end state of each direction. It holds no data. The owner gets the
@@ -56,9 +56,9 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     private bool _readerNeedsMore;
     private bool _isStopPending;
     private bool _isClosed;
-    private StreamEnd? _endReason;
-    private StreamEnd? _stopReason;
-    private StreamEnd? _resetReason;
+    private StreamTermination? _endReason;
+    private StreamTermination? _stopReason;
+    private StreamTermination? _resetReason;
 
     /// <summary>Lets the window grow while it holds up a reader that could go faster.</summary>
     public WindowBudget Growth { get; init; } = WindowBudget.None;
@@ -239,7 +239,7 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     }
 
     /// <summary>Records that the reader has stopped.</summary>
-    public void StopReading(in StreamEnd? reason)
+    public void StopReading(in StreamTermination? reason)
     {
         if (!_isReaderStopped)
         {
@@ -251,10 +251,10 @@ internal sealed class StreamState(long sendLimit, int window, bool isAnswerPendi
     }
 
     /// <summary>Ends sending early. Bytes that were not sent yet are dropped.</summary>
-    public void EndSending(in StreamEnd reason) => _endReason ??= reason;
+    public void EndSending(in StreamTermination reason) => _endReason ??= reason;
 
     /// <summary>Aborts both directions, and schedules a reset frame for the other side.</summary>
-    public void Abort(in StreamEnd reason) => _resetReason ??= reason;
+    public void Abort(in StreamTermination reason) => _resetReason ??= reason;
 
     /// <summary>Ends both directions without sending anything.</summary>
     public void Close() => _isClosed = true;

@@ -17,14 +17,14 @@ internal sealed class MessagingService : INodeService
     /// The concurrency limit for the library's own requests: 4 for quick ones, plus those that wait for clients (16 key changes, forwarded messages and silo
     /// notices) or for the voters.
     /// </summary>
-    private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency + NoticeRequests.Concurrency + LeaderLookups;
+    private const int LibraryRequestConcurrency = 4 + 16 + ClientForwarder.Concurrency + SiloNoticeTransport.Concurrency + LeaderLookups;
 
     /// <summary>The longest time that a stopping node waits for its last acknowledgements and replies to be sent.</summary>
     private static readonly TimeSpan FinalAnswersTimeout = TimeSpan.FromSeconds(1);
 
     private readonly INodeContext _host;
     private readonly LaneTable _lanes;
-    private readonly BestEffortNumbers _numbers;
+    private readonly BestEffortSequencer _numbers;
     private readonly HandlerInvocation _invocation;
     private readonly HandlerDispatcher _dispatcher;
     private readonly HandlerDispatcher _libraryDispatcher;
@@ -33,7 +33,7 @@ internal sealed class MessagingService : INodeService
     private readonly CompressionAnnouncer _announcer;
     private readonly PartStore _parts;
     private readonly Relay _relay;
-    private readonly SilenceLog _silenceLog;
+    private readonly SilentSiloLogger _silenceLog;
     private readonly BackgroundWorkTracker _backgroundWork = new();
     private readonly List<Func<CancellationToken, Task>> _lastWords = [];
     private volatile bool _stopping;
@@ -54,7 +54,7 @@ internal sealed class MessagingService : INodeService
         _announcer = new CompressionAnnouncer(host, compression);
         _relay = new Relay(host, host.MayRelay ? options.RelayBytes : 0, Counters, OnRelayed, ReportLost);
         _lanes = new LaneTable(host, silos, _relay, Counters, _backgroundWork, Limits);
-        _numbers = new BestEffortNumbers(host);
+        _numbers = new BestEffortSequencer(host);
         var maxMessageSize = types.MessageLimit = options.MessageSizeLimit;
         var stopped = new CancellationTokenSource(); // has no timer, so it needs no disposal
         var spaceWaiter = new QueueSpaceWaiter(host.TimeProvider, options.SendQueue, stopped.Token);
@@ -79,7 +79,7 @@ internal sealed class MessagingService : INodeService
         Handlers = new HandlerTable(Queue, types);
         Handlers.Add(PartFormat.Type, MessageVerb.Request, (context, _) => ValueTask.FromResult(_parts.OnPart(context)));
         new ClientForwarder(host, Sender).Serve(Handlers);
-        _silenceLog = new SilenceLog(host, silos);
+        _silenceLog = new SilentSiloLogger(host, silos);
         silos.Changed += (_, _) => OnRoutingChanged();
         _intake = new MessageIntake(
             host, types, Handlers, Queue, _dispatcher, _libraryDispatcher, _invocation, _parts, new PayloadFormats(types, compression), Counters);

@@ -9,7 +9,7 @@ namespace Gossip.Topics;
 /// </remarks>
 internal sealed class ForwardingPath(MessageSender sender, NodeInstance client)
 {
-    private readonly RouteReaders _senders = new();
+    private readonly RouteReferenceCounter _senders = new();
     private volatile bool _isOpen;
 
     public NodeInstance Client => client;

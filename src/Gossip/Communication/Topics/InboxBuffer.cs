@@ -41,7 +41,7 @@ internal sealed class InboxBuffer(SubscribeOptions options, long maxBytes, Inbox
                 throw new AnswerException(Answer.Refused(TopicInbox.FullReason));
             }
 
-            await changed.WaitAsync(left, GuardedTime.Unwrap(time), stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(left, GuardedTimeProvider.Unwrap(time), stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         if (_channel.Writer.TryWrite(context))

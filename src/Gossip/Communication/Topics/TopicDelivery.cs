@@ -64,7 +64,7 @@ internal sealed class TopicDelivery
         {
             return answer is null
                 ? new Answer(SendOutcome.Sent)
-                : await answer.Task.WaitAsync(options.Timeout, GuardedTime.Unwrap(time), cancellationToken).ConfigureAwait(false);
+                : await answer.Task.WaitAsync(options.Timeout, GuardedTimeProvider.Unwrap(time), cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -25,7 +25,7 @@ internal sealed class TopicPublisher(
     private readonly ResolutionCache<string, TopicRoute> _libraryRoutes = new(StringComparer.Ordinal); // they have another routing snapshot
     private ulong _lastNumber;
 
-    public RouteReaders Readers { get; } = new();
+    public RouteReferenceCounter Readers { get; } = new();
 
     /// <summary>Gets the subscribers of a topic. They are looked up once for each change of the view or of a subscription.</summary>
     /// <exception cref="TopicException">The text is not a valid topic.</exception>
@@ -82,7 +82,7 @@ internal sealed class TopicPublisher(
 
         if (!route.NotAwaited.IsEmpty)
         {
-            _ = SendAsync(route, route.NotAwaited.AsSpan(), publication, GroupRule.ForNotAwaited(call.Options), CancellationToken.None).AsTask();
+            _ = SendAsync(route, route.NotAwaited.AsSpan(), publication, GroupDeliveryRule.ForNotAwaited(call.Options), CancellationToken.None).AsTask();
         }
 
         if (route is { IsLocal: false, Others.IsEmpty: true, Groups: [var onlyGroup] })

@@ -22,7 +22,7 @@ internal sealed class TopicRoute
         IsLocal = ungrouped.Any(static member => member.IsLocal);
         var others = ungrouped.Where(static member => !member.IsLocal)
             .Select(member => Target.Recipient.Of(routing, member))
-            .Concat(routing.Unfound.Select(static silo => new Target.Recipient(silo)))
+            .Concat(routing.Undiscovered.Select(static silo => new Target.Recipient(silo)))
             .OrderBy(static recipient => recipient.Instance.Id)
             .ToImmutableArray();
         Others = others.RemoveAll(static recipient => !recipient.RoutingState.IsAwaited);
@@ -66,7 +66,7 @@ internal sealed class TopicRoute
     public PublishResult ResultOf(SendResult sent) => sent switch
     {
         { IsEmpty: true } => PublishResult.Empty,
-        { Succeeded: false } => Convert(_silos is null ? sent : GroupRule.WithoutEarlierDeaths(sent, Others, _silos.Routing)),
+        { Succeeded: false } => Convert(_silos is null ? sent : GroupDeliveryRule.WithoutEarlierDeaths(sent, Others, _silos.Routing)),
         { Targets: [{ Outcome: SendOutcome.Handled }, ..] } => _handled ??= Convert(sent),
         _ => _sent ??= Convert(sent),
     };
@@ -80,7 +80,7 @@ internal sealed class TopicRoute
         }
 
         var state = _silos.Routing.StateOf(result.Target);
-        return result.Outcome == SendOutcome.NoHandler ? state.IsSilo : GroupRule.IsIgnoredFailure(state, result.Outcome, result.Reason);
+        return result.Outcome == SendOutcome.NoHandler ? state.IsSilo : GroupDeliveryRule.IsIgnoredFailure(state, result.Outcome, result.Reason);
     }
 
     private PublishResult Convert(SendResult sent) => new(

@@ -156,7 +156,7 @@ internal sealed record AdvanceTime(
 /// <summary>Initializes a successor from the state of the lost register. Valid only as the successor's first change.</summary>
 /// <param name="State">The initial state.</param>
 [WireKind(OperationFormat.RestoreKind)]
-internal sealed record RestoreState([Field(18, Schema = nameof(SavedCoordination))] CoordinationState State) : CoordinationChange
+internal sealed record RestoreState([Field(18, Schema = nameof(CoordinationSnapshot))] CoordinationState State) : CoordinationChange
 {
     internal static bool TryReadState(ReadOnlySpan<byte> bytes, out CoordinationState? state) => CoordinationFormat.TryReadState(bytes, out state);
 
@@ -174,7 +174,7 @@ internal sealed record RaiseVersion([Field(3, Max = MaxNumber)] long Above) : Co
     public bool IsWellFormed() => Above < MaxNumber / 2;
 }
 
-/// <summary>Makes the store large, for good.</summary>
+/// <summary>Makes the store large, permanently.</summary>
 [WireKind(10)]
 internal sealed record EnlargeStore : CoordinationChange;
 

@@ -17,7 +17,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
         }
 
         var log = state.Store.Log.ForEncoding(CoordinationLimits.MaxBytes - state.Bytes, state.Store);
-        return WireEncoding.Encode(state with { Store = state.Store with { Log = log } }, SavedCoordination.Write);
+        return WireEncoding.Encode(state with { Store = state.Store with { Log = log } }, CoordinationSnapshot.Write);
     }
 
     public bool TryRead(ReadOnlySpan<byte> bytes, out IRegisterState state)
@@ -29,7 +29,7 @@ internal sealed class CoordinationFormat(TimeSpan leaseTime) : IRegisterFormat
 
     public static bool TryReadState(ReadOnlySpan<byte> bytes, out CoordinationState? state)
     {
-        state = SavedCoordination.TryRead(bytes, out var saved) ? saved.Restore(StoreEntries.Empty) : null;
+        state = CoordinationSnapshot.TryRead(bytes, out var saved) ? saved.Restore(StoreEntries.Empty) : null;
         return state is not null;
     }
 }

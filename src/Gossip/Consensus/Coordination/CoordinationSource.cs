@@ -11,11 +11,11 @@ internal delegate ValueTask<ICoordination> CoordinationSource(CancellationToken 
 internal static class CoordinationSourceExtensions
 {
     /// <inheritdoc cref="ICoordinationReader.ReadAsync"/>
-    public static async ValueTask<ReadAnswer> ReadAsync(this CoordinationSource source, ReadQuestion question, CancellationToken cancellationToken) =>
+    public static async ValueTask<StoreQueryResult> ReadAsync(this CoordinationSource source, StoreQuery question, CancellationToken cancellationToken) =>
         await (await source(cancellationToken).ConfigureAwait(false)).ReadAsync(question, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc cref="PagedReads.ReadAllAsync"/>
-    public static async ValueTask<ReadAnswer> ReadAllAsync(this CoordinationSource source, ReadQuestion question, CancellationToken cancellationToken) =>
+    public static async ValueTask<StoreQueryResult> ReadAllAsync(this CoordinationSource source, StoreQuery question, CancellationToken cancellationToken) =>
         await (await source(cancellationToken).ConfigureAwait(false)).ReadAllAsync(question, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Waits until the node has started, and its view satisfies a condition. Skips the first view, which exists before the table is open.</summary>
@@ -23,8 +23,8 @@ internal static class CoordinationSourceExtensions
         node.Views.WaitForAsync(view => view.Version > 0 && condition(view), cancellationToken);
 
     /// <summary>Watches as <see cref="ICoordination.WatchAsync"/> does, but can begin before the node has started.</summary>
-    public static async IAsyncEnumerable<ReadAnswer> WatchAsync(
-        this CoordinationSource source, INodeContext node, Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<StoreQueryResult> WatchAsync(
+        this CoordinationSource source, INodeContext node, Func<StoreQuery> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await node.WaitUntilStartedAsync(static _ => true, cancellationToken).ConfigureAwait(false);
         var coordination = await source(cancellationToken).ConfigureAwait(false);

@@ -68,7 +68,7 @@ internal sealed record CoordinationState : IRegisterState
     public int DirectoryVersion => BacklogLimit > 0 ? ReplicaIdentity.QueuesVersion : ReplicaIdentity.SmallVersion;
 
     /// <summary>The number of batches kept for lagging voters. A large state is costly to send whole, so only their total size limits its batches.</summary>
-    public int HistoryCapacity => IsLarge ? int.MaxValue : History.UsualCapacity;
+    public int HistoryCapacity => IsLarge ? int.MaxValue : BatchHistory.UsualCapacity;
 
     /// <summary>The size in bytes, as <see cref="CoordinationLimits.MaxBytes"/> counts it, excluding the store's change log.</summary>
     public int Bytes => Locks.Bytes + Store.Bytes + Unknown.Length;
@@ -117,9 +117,9 @@ internal sealed record CoordinationState : IRegisterState
 
     public ReadOnlyMemory<byte> Save() => CoordinationFormat.Encode(this);
 
-    public IEnumerable<byte[]> PiecesSince(IRegisterState basis) => StatePiece.Between((CoordinationState)basis, this);
+    public IEnumerable<byte[]> PiecesSince(IRegisterState basis) => StateSegment.Between((CoordinationState)basis, this);
 
-    public IRegisterState? WithPiece(ReadOnlySpan<byte> piece) => StatePiece.TryRead(piece, out var read) ? read.ApplyTo(this) : null;
+    public IRegisterState? WithPiece(ReadOnlySpan<byte> piece) => StateSegment.TryRead(piece, out var read) ? read.ApplyTo(this) : null;
 
     public ReadOnlyMemory<byte> CreateSuccessorChange(long above) => OperationFormat.Encode(new RestoreState((CoordinationState)CreateSuccessor(above)));
 

@@ -43,16 +43,17 @@ internal interface ICoordination : ICoordinationReader
     /// Answers a question with all its pages, at once and then whenever the answer may have changed. <paramref name="ask"/> is called before each read, and
     /// must keep the kind and the key. It waits while no majority of the voters answers.
     /// </summary>
-    IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, CancellationToken cancellationToken);
+    IAsyncEnumerable<StoreQueryResult> WatchAsync(Func<StoreQuery> ask, CancellationToken cancellationToken);
 }
 
 /// <summary>Reads parts of the locks and the store. Thread-safe.</summary>
 internal interface ICoordinationReader
 {
     /// <summary>
-    /// Gets the first page of an answer, which includes every change that completed before the call. With a <see cref="ReadAnswer.Next"/>, gets that page.
+    /// Gets the first page of an answer, which includes every change that completed before the call. With a <see cref="StoreQueryResult.Next"/>, gets that
+    /// page.
     /// </summary>
-    ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken);
+    ValueTask<StoreQueryResult> ReadAsync(StoreQuery question, CancellationToken cancellationToken);
 }
 
 /// <summary>A lock that this node holds, or held. Thread-safe.</summary>

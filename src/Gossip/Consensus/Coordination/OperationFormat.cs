@@ -30,7 +30,7 @@ internal static class OperationFormat
     }
 
     /// <summary>
-    /// Whether the operation is an <see cref="AdvanceTime"/> or a <see cref="RestoreState"/>. Only the agreement protocol itself creates these, so they are
+    /// Whether the operation is an <see cref="AdvanceTime"/> or a <see cref="RestoreState"/>. Only the Paxos protocol itself creates these, so they are
     /// refused when a client sends them. This reads nothing but the kind, because a valid operation can have a malformed <see cref="OperationHeader"/>.
     /// </summary>
     public static bool IsInternal(ReadOnlySpan<byte> bytes)

@@ -7,7 +7,7 @@ namespace Gossip.Paxos;
 /// applies. To follow an epoch is to make it the one that this node's proposer and client use. Pure (no I/O or clocks).
 /// </summary>
 /// <param name="context">The engine's shared state.</param>
-/// <param name="monitor">The monitor of the voters, which starts anew in each epoch.</param>
+/// <param name="monitor">The monitor of the voters, which starts over in each epoch.</param>
 /// <param name="handle">Passes a request to this node's acceptor.</param>
 /// <param name="switching">Called before the node switches to another register.</param>
 internal sealed class EpochFollower(PaxosContext context, VoterMonitor monitor, AcceptorHandler handle, Action switching)
@@ -43,7 +43,7 @@ internal sealed class EpochFollower(PaxosContext context, VoterMonitor monitor, 
         if (origin.HasInitialVoters && origin.Configuration.Contains(context.Setup.Acceptor))
         {
             var first = origin.CreateInitialValue(context.Setup.Format.Empty);
-            context.Persist(handle(new Install(Ballot.None, first) { Register = first.GetRegisterId(default), To = context.Setup.Acceptor }, out _));
+            context.Persist(handle(new InstallRequest(Ballot.None, first) { Register = first.GetRegisterId(default), To = context.Setup.Acceptor }, out _));
             FollowAcceptor(now);
         }
 
@@ -82,9 +82,9 @@ internal sealed class EpochFollower(PaxosContext context, VoterMonitor monitor, 
     {
         foreach (var peer in context.Peers.Values.OrderByDescending(static peer => peer.IsPresent))
         {
-            if (peer.Notice is { Configuration: { } configuration } notice)
+            if (peer.Announcement is { Configuration: { } configuration } announcement)
             {
-                Follow(now, notice.HistoryId, configuration, peer);
+                Follow(now, announcement.HistoryId, configuration, peer);
             }
         }
 
@@ -288,7 +288,7 @@ internal sealed class EpochFollower(PaxosContext context, VoterMonitor monitor, 
     }
 
     /// <summary>
-    /// Whether this node would skip several successions. A new node can learn a register from the last notice of a member that died long ago. It must not
+    /// Whether this node would skip several successions. A new node can learn a register from the last announcement of a member that died long ago. It must not
     /// wait for a majority of the current register, because it may be the node that has to create the next one.
     /// </summary>
     private bool WouldCatchUp(HistoryId historyId, PaxosPeer? source)

@@ -2,26 +2,26 @@ using System.Collections.Immutable;
 
 namespace Gossip.Paxos;
 
-/// <summary>Keeps the notice that this node announces by gossip. Pure (no I/O or clocks).</summary>
+/// <summary>Keeps the announcement that this node announces by gossip. Pure (no I/O or clocks).</summary>
 internal sealed class LocalAnnouncement(PaxosContext context, Bootstrapper bootstrapper, ReplicaObserver replicaObserver, VoterHandover handover)
 {
-    private PaxosAnnouncement? _notice;
+    private PaxosAnnouncement? _announcement;
     private VariableFields _announced;
 
-    /// <summary>The notice. The same instance is returned until its content changes.</summary>
+    /// <summary>The announcement. The same instance is returned until its content changes.</summary>
     public PaxosAnnouncement Current
     {
         get
         {
             var voters = AnnouncesVoters ? context.Configuration : null;
             var fields = ReadVariableFields();
-            if (_notice is null || fields != _announced || !ReferenceEquals(_notice.Configuration, voters))
+            if (_announcement is null || fields != _announced || !ReferenceEquals(_announcement.Configuration, voters))
             {
                 _announced = fields;
-                _notice = Create(voters, fields);
+                _announcement = Create(voters, fields);
             }
 
-            return _notice;
+            return _announcement;
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed class LocalAnnouncement(PaxosContext context, Bootstrapper boots
         Lags = fields.Lags,
     };
 
-    /// <summary>The fields, other than the voters, whose change needs a new notice. The arrays are compared by reference.</summary>
+    /// <summary>The fields, other than the voters, whose change needs a new announcement. The arrays are compared by reference.</summary>
     private readonly record struct VariableFields(
         HistoryId HistoryId,
         bool OffersVote,

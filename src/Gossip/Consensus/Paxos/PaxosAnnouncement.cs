@@ -4,8 +4,8 @@ using Gossip.Wire;
 namespace Gossip.Paxos;
 
 /// <summary>
-/// The information that a node announces by gossip about its storage (where its acceptor keeps its state), its vote and its register. The notice changes when
-/// the voters change, not with every commit.
+/// The information that a node announces by gossip about its storage (where its acceptor keeps its state), its vote and its register. The announcement changes
+/// when the voters change, not with every commit.
 /// </summary>
 [WireMessage(Order = [1, 2, 3, 4, 5, 6, 7, 11, 8, 9, 10, 13]), IgnoredField(12, typeof(int))] // 0.14 still sends it
 internal sealed partial record PaxosAnnouncement
@@ -121,5 +121,5 @@ internal sealed partial record PaxosAnnouncement
 
     public byte[] Encode() => WireEncoding.Encode(this, Write);
 
-    public static PaxosAnnouncement? Read(ReadOnlySpan<byte> bytes) => TryRead(bytes, out var notice) ? notice : null;
+    public static PaxosAnnouncement? Read(ReadOnlySpan<byte> bytes) => TryRead(bytes, out var announcement) ? announcement : null;
 }

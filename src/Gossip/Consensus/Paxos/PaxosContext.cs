@@ -42,7 +42,7 @@ internal sealed class PaxosContext : IClientNetwork
     public BootstrapVote FirstVote { get; }
 
     /// <summary>The platform's list of all nodes, if the node's mode has one.</summary>
-    public Listing? Listing => field ??= Setup.Bootstrap.Mode.Proof == LossProof.Unlisted ? new(this) : null;
+    public NodeListMatcher? Listing => field ??= Setup.Bootstrap.Mode.Proof == LossProof.Unlisted ? new(this) : null;
 
     /// <summary>When this node learned of the current voters.</summary>
     public Instant EpochKnownSince { get; set; }
@@ -85,7 +85,7 @@ internal sealed class PaxosContext : IClientNetwork
 
     /// <summary>Whether most voters are present, which suffices to replace a voter. Unlike <see cref="IsQuorate"/>, it counts those that are leaving.</summary>
     public bool IsMajorityPresent => Configuration is { } configuration
-        && configuration.Acceptors.Count(voter => voter == Setup.Acceptor || NoticeOf(voter) is not null) >= configuration.Majority;
+        && configuration.Acceptors.Count(voter => voter == Setup.Acceptor || AnnouncementOf(voter) is not null) >= configuration.Majority;
 
     /// <summary>Whether this node is among the nine that keep a copy: the voters, and then those with the lowest ids.</summary>
     public bool KeepsCopy => IsVoter || Peers.Values.Count(KeepsCopyBeforeThisNode) < VoterPolicy.LargeCluster;
@@ -127,7 +127,7 @@ internal sealed class PaxosContext : IClientNetwork
     private bool AreCopiesAtRisk => Configuration!.Acceptors.Any(UnlistedVoters.MayBeGivenUp) || (!IsMajorityPresent && HasVolatileCandidate);
 
     private bool HasVolatileCandidate =>
-        !Setup.IsDurable || Peers.Values.Any(static peer => peer is { IsPresent: true, Notice: { IsDurable: false, IsObserver: false } });
+        !Setup.IsDurable || Peers.Values.Any(static peer => peer is { IsPresent: true, Announcement: { IsDurable: false, IsObserver: false } });
 
     public bool IsPresent(NodeId node) => node == Setup.Self.Id || IsPeerPresent(node);
 
@@ -135,9 +135,11 @@ internal sealed class PaxosContext : IClientNetwork
 
     public bool IsReceivingFrom(NodeId node) => Setup.IsReceivingFrom(node);
 
-    /// <summary>Gets the notice that a voter's node announces by gossip. Returns null if the node is absent or has a different replica id.</summary>
-    public PaxosAnnouncement? NoticeOf(AcceptorId voter) =>
-        Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { } notice } && notice.ReplicaId == voter.ReplicaId ? notice : null;
+    /// <summary>Gets the announcement that a voter's node announces by gossip. Returns null if the node is absent or has a different replica id.</summary>
+    public PaxosAnnouncement? AnnouncementOf(AcceptorId voter) =>
+        Peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Announcement: { } announcement } && announcement.ReplicaId == voter.ReplicaId
+            ? announcement
+            : null;
 
     public Guid SuccessorListId(Guid parent) => BootstrapVote.ListOf(Setup, parent)?.Id ?? Guid.Empty;
 
@@ -148,7 +150,7 @@ internal sealed class PaxosContext : IClientNetwork
 
     /// <summary>Writes a record of the acceptor that no request has caused.</summary>
     public void Persist(AcceptorRecord? record) =>
-        Outbox.Replies.Add(new GatedReply(default, null, record, record is null ? null : Acceptor.CreateCheckpoint()));
+        Outbox.Replies.Add(new DurableReply(default, null, record, record is null ? null : Acceptor.CreateCheckpoint()));
 
     private static RegisterValue? Later(RegisterValue? one, RegisterValue? other)
     {
@@ -162,5 +164,5 @@ internal sealed class PaxosContext : IClientNetwork
     }
 
     private bool KeepsCopyBeforeThisNode(PaxosPeer peer) =>
-        peer is { IsPresent: true, Notice.OffersVote: true } && (Configuration!.HasVoterOn(peer.Id) || peer.Id.CompareTo(Setup.Self.Id) < 0);
+        peer is { IsPresent: true, Announcement.OffersVote: true } && (Configuration!.HasVoterOn(peer.Id) || peer.Id.CompareTo(Setup.Self.Id) < 0);
 }

@@ -24,11 +24,11 @@ internal sealed class PaxosEngine
     private readonly EpochFollower _follower;
     private readonly StalledReconfiguration _unopened;
     private readonly StateTransfer _transfer;
-    private readonly ValueDifferences _differences;
+    private readonly DeltaNegotiation _differences;
     private readonly ResendFilter _repeats;
     private readonly SlowLeaderDetector _slowness;
     private readonly Heartbeats _heartbeats;
-    private readonly LocalAnnouncement _notice;
+    private readonly LocalAnnouncement _announcement;
 
     /// <param name="setup">The setup of the node.</param>
     /// <param name="acceptor">The node's acceptor, restored from its storage.</param>
@@ -44,22 +44,22 @@ internal sealed class PaxosEngine
         _recovery = new RegisterRecovery(_context, _follower);
         _voters = new VoterManager(_context, monitor, _recovery.Rescue);
         _transfer = new StateTransfer(_context);
-        _differences = new ValueDifferences(_context);
+        _differences = new DeltaNegotiation(_context);
         var gate = new AcceptorGate(_context, _follower, _voters.Handover, _transfer, _differences, handle);
         _paxos = new PaxosRoles(_context, gate, _follower, _recovery.Bootstrapper.NodeOf);
         _repeats = new ResendFilter(setup.Self.Id, outbox.Requests);
         _slowness = new SlowLeaderDetector(_context);
         _heartbeats = new Heartbeats(_context, _paxos.Proposals, _repeats, _slowness);
-        Turns = new TurnProtocol(_context);
-        _notice = new LocalAnnouncement(_context, _recovery.Bootstrapper, _voters.Replicas, _voters.Handover);
-        Diagnosis = new Diagnosis(_context, _recovery.Bootstrapper);
+        Turns = new WriteTurnProtocol(_context);
+        _announcement = new LocalAnnouncement(_context, _recovery.Bootstrapper, _voters.Replicas, _voters.Handover);
+        Diagnosis = new UnavailabilityDiagnosis(_context, _recovery.Bootstrapper);
     }
 
     /// <summary>The advisory write permits. They are not a part of Paxos, so the owner calls them directly.</summary>
-    public TurnProtocol Turns { get; }
+    public WriteTurnProtocol Turns { get; }
 
     /// <summary>Explains the engine's state to people.</summary>
-    public Diagnosis Diagnosis { get; }
+    public UnavailabilityDiagnosis Diagnosis { get; }
 
     public HistoryId HistoryId => _context.HistoryId;
 
@@ -107,7 +107,7 @@ internal sealed class PaxosEngine
     /// <inheritdoc cref="ReplicaRescue.HoldsUpStop"/>
     public bool MayHaveLastCopy => _recovery.Rescue.HoldsUpStop;
 
-    public PaxosAnnouncement Notice => _notice.Current;
+    public PaxosAnnouncement Announcement => _announcement.Current;
 
     public Acceptor Acceptor => _context.Acceptor;
 
@@ -198,8 +198,8 @@ internal sealed class PaxosEngine
     public void OnReply(Instant now, NodeId from, AcceptorReply reply)
     {
         _repeats.OnReply(from, reply);
-        var isForAgreement = reply is not InquiryReply && !ResendFilter.AnswersFence(reply) && _paxos.MayReplyFor(from, reply.From);
-        if (isForAgreement && _transfer.Admit(now, new NodeInstance(from, 0), reply) is { } admitted)
+        var isForPaxos = reply is not InquiryReply && !ResendFilter.AnswersFence(reply) && _paxos.MayReplyFor(from, reply.From);
+        if (isForPaxos && _transfer.Admit(now, new NodeInstance(from, 0), reply) is { } admitted)
         {
             Route(now, from, admitted);
         }
@@ -376,7 +376,7 @@ internal sealed class PaxosEngine
             case RegisterCopy copy:
                 _recovery.OnCopy(now, copy);
                 break;
-            case { Tag: Standby.Tag }:
+            case { Tag: StandbyReplica.Tag }:
                 _voters.Standby.OnReply(now, reply);
                 break;
             case var _ when ClientReads.IsForRead(reply):
@@ -438,7 +438,7 @@ internal sealed class PaxosEngine
         _recovery.Bootstrapper.Check(now);
         if (hadRegister && _voters.IsMonitoring && !_recovery.Bootstrapper.NeedsSuccessor)
         {
-            _voters.Monitor.CheckVoters(now, Configuration!, Notice);
+            _voters.Monitor.CheckVoters(now, Configuration!, Announcement);
         }
     }
 

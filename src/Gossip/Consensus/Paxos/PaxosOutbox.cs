@@ -14,7 +14,7 @@ internal sealed class PaxosOutbox
     public List<(NodeId To, AcceptorRequest Request)> Requests { get; } = [];
 
     /// <summary>Replies of this node's acceptor, in order.</summary>
-    public List<GatedReply> Replies { get; } = [];
+    public List<DurableReply> Replies { get; } = [];
 
     /// <summary>Changes for proposers, including this node's own.</summary>
     public List<(NodeId To, Proposal Proposal)> Proposals { get; } = [];
@@ -28,7 +28,7 @@ internal sealed class PaxosOutbox
     /// <summary>The results of surveys, which ask the members for their copies of the register.</summary>
     public List<RegisterSurvey> Surveys { get; } = [];
 
-    /// <summary>Messages about turns (see <see cref="TurnQueue"/>), including those addressed to this node.</summary>
+    /// <summary>Messages about turns (see <see cref="WriteTurnQueue"/>), including those addressed to this node.</summary>
     public List<(NodeId To, TurnMessage Message)> Turns { get; } = [];
 
     /// <summary>Finished requests for turns, each with the number of the granted turn. The number 0 means that the caller continues without a turn.</summary>
@@ -63,7 +63,7 @@ internal sealed class PaxosOutbox
 /// <param name="Reply">The reply, or null when there is only a record.</param>
 /// <param name="Record">The record to make durable first, or null.</param>
 /// <param name="Checkpoint">The acceptor's complete state after the record was applied, or null if there is no record.</param>
-internal readonly record struct GatedReply(NodeInstance To, AcceptorReply? Reply, AcceptorRecord? Record, CheckpointRecord? Checkpoint);
+internal readonly record struct DurableReply(NodeInstance To, AcceptorReply? Reply, AcceptorRecord? Record, CheckpointRecord? Checkpoint);
 
 /// <summary>An event to log for operators.</summary>
 /// <param name="Kind">The kind of event.</param>

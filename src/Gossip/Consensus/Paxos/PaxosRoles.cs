@@ -7,7 +7,7 @@ namespace Gossip.Paxos;
 /// <list type="number">
 /// <item>The <see cref="RegisterClient"/> sends a change to the <see cref="Proposer"/> of some node: <see cref="OnProposals"/>.</item>
 /// <item>That proposer sends <see cref="Prepare"/>, unless it already leads, and then <see cref="Accept"/>: <see cref="TryHandleRequest"/>.</item>
-/// <item>Each <see cref="Acceptor"/> replies once its vote is durable (see <see cref="GatedReply"/>): <see cref="OnVote"/>.</item>
+/// <item>Each <see cref="Acceptor"/> replies once its vote is durable (see <see cref="DurableReply"/>): <see cref="OnVote"/>.</item>
 /// <item>The votes of a majority commit the change, and the proposer answers the client: <see cref="OnAnswer"/>.</item>
 /// </list>
 /// </summary>
@@ -47,7 +47,7 @@ internal sealed class PaxosRoles(PaxosContext context, AcceptorGate gate, EpochF
 
     public void OnAnswer(Instant now, NodeId from, ProposalAnswer answer)
     {
-        if (answer.Verdict == Verdict.NotLeader)
+        if (answer.Status == ProposalStatus.NotLeader)
         {
             context.Proposer.OnRedirect(from, answer.Leader);
         }
@@ -58,9 +58,9 @@ internal sealed class PaxosRoles(PaxosContext context, AcceptorGate gate, EpochF
     /// <summary>Tells the proposer that a node is fetching a large state, which delays that node's vote.</summary>
     public void OnFetching(Instant now, NodeId node)
     {
-        if (context.Peers.GetValueOrDefault(node)?.Notice is { } notice)
+        if (context.Peers.GetValueOrDefault(node)?.Announcement is { } announcement)
         {
-            context.Proposer.OnFetching(now, new AcceptorId(node, notice.ReplicaId));
+            context.Proposer.OnFetching(now, new AcceptorId(node, announcement.ReplicaId));
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class PaxosRoles(PaxosContext context, AcceptorGate gate, EpochF
         var leader = context.Proposer.Leader;
         var wouldBid = context.Proposer is { IsLeading: false, AwaitsVotes: false } && leader.Id != context.Setup.Self.Id;
         return wouldBid && !proposal.TakeOver && context.IsPeerPresent(leader.Id) && context.Client.IsPatientWith(leader.Id)
-            ? new ProposalAnswer(proposal.Change.Id, Verdict.NotLeader, Leader: leader)
+            ? new ProposalAnswer(proposal.Change.Id, ProposalStatus.NotLeader, Leader: leader)
             : null;
     }
 
@@ -162,7 +162,7 @@ internal sealed class PaxosRoles(PaxosContext context, AcceptorGate gate, EpochF
         foreach (var request in requests)
         {
             // A stage request goes to a voter of the next epoch, which is never a slot.
-            var isForSlot = request.Register.Epoch == 0 && request is not Stage;
+            var isForSlot = request.Register.Epoch == 0 && request is not StageRequest;
             var node = isForSlot ? nodeOfSlot(request.To) : request.To.Node;
             if (!node.IsNone)
             {

@@ -40,7 +40,7 @@ internal static class RecoveryAdvice
     /// <summary>Whether a client may give any advice. It knows of voters only through a member, so without one they all seem to be missing.</summary>
     public static bool MayComeFromClient(Configuration? voters, IReadOnlyDictionary<NodeId, PaxosPeer> peers)
     {
-        var isRejoining = voters is not null && peers.Values.All(static peer => peer is { Notice: null, TableNotice: null });
+        var isRejoining = voters is not null && peers.Values.All(static peer => peer is { Announcement: null, TableAnnouncement: null });
         return !isRejoining && peers.Values.Any(static peer => peer.IsPresent);
     }
 

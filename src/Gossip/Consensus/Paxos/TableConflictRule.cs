@@ -9,7 +9,7 @@ internal sealed class TableConflictRule(PaxosContext context)
 {
     private (ulong Table, bool IsOlder) _rival;
 
-    /// <summary>Notes the table of a member, in the form of <see cref="HistoryId.Shorten"/>.</summary>
+    /// <summary>Records the table of a member, in the form of <see cref="HistoryId.Shorten"/>.</summary>
     public void OnRival(ulong table, bool isOlder) => _rival = (table, isOlder);
 
     public void OnSwitched() => _rival = default;
@@ -27,7 +27,7 @@ internal sealed class TableConflictRule(PaxosContext context)
     }
 
     private int CountMembers(HistoryId table) => context.Peers.Values.Count(
-        peer => peer is { IsPresent: true, Notice: { IsObserver: false } notice } && notice.HistoryId.Incarnation == table.Incarnation);
+        peer => peer is { IsPresent: true, Announcement: { IsObserver: false } announcement } && announcement.HistoryId.Incarnation == table.Incarnation);
 
     private readonly record struct Side(bool HasMajority, int Members)
     {

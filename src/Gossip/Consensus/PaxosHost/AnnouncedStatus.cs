@@ -13,16 +13,16 @@ internal static class AnnouncedStatus
     {
         var peers = new PeerDirectory(role.Keys).Read(view).ToDictionary(static peer => peer.Id);
         var newest = peers.Values
-            .Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false })
-            .MaxBy(static peer => peer.Notice!.HistoryId.Ordinal);
-        if (newest is not { Notice.HistoryId.Incarnation: var incarnation })
+            .Where(static peer => peer is { IsPresent: true, Announcement.HistoryId.IsNone: false })
+            .MaxBy(static peer => peer.Announcement!.HistoryId.Ordinal);
+        if (newest is not { Announcement.HistoryId.Incarnation: var incarnation })
         {
             return null;
         }
 
-        // Only voters announce the list of voters, so the last notice of a dead one counts too.
-        var configuration = peers.Values.Select(static peer => peer.Notice).Where(notice => notice?.HistoryId.Incarnation == incarnation)
-            .Select(static notice => notice!.Configuration).MaxBy(static voters => voters?.Epoch);
+        // Only voters announce the list of voters, so the last announcement of a dead one counts too.
+        var configuration = peers.Values.Select(static peer => peer.Announcement).Where(announcement => announcement?.HistoryId.Incarnation == incarnation)
+            .Select(static announcement => announcement!.Configuration).MaxBy(static voters => voters?.Epoch);
         if (configuration is null && expected?.Acceptors.Any(IsStillOpening) == true)
         {
             return null;
@@ -31,9 +31,11 @@ internal static class AnnouncedStatus
         var diagnosed = (configuration?.Acceptors ?? []).Select(voter =>
         {
             var peer = peers.GetValueOrDefault(voter.Node);
-            var isInFirstRun = peer?.TableNotice is { OpenCount: <= 1 } table && table.ReplicaId == voter.ReplicaId;
+            var isInFirstRun = peer?.TableAnnouncement is { OpenCount: <= 1 } table && table.ReplicaId == voter.ReplicaId;
             var isNew = configuration!.Epoch == RegisterOrigin.FirstEpoch && isInFirstRun;
-            var diagnosis = voter.Node == view.Local.Id ? new VoterDiagnosis(TableVoterState.Missing, "") : Diagnosis.DiagnosePeer(voter, peer, isNew);
+            var diagnosis = voter.Node == view.Local.Id
+                ? new VoterDiagnosis(TableVoterState.Missing, "")
+                : UnavailabilityDiagnosis.DiagnosePeer(voter, peer, isNew);
             return (Voter: TableStatusReport.Describe(voter, peer, diagnosis.State), Diagnosis: diagnosis);
         }).ToList();
         var status = new TableStatus
@@ -47,7 +49,7 @@ internal static class AnnouncedStatus
         return TableStatusReport.WithLags(status, configuration?.Acceptors ?? [], peers.Values, own: null);
 
         bool IsStillOpening(AcceptorId voter) =>
-            peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && peer.Notice?.HistoryId.Incarnation != incarnation;
+            peers.GetValueOrDefault(voter.Node) is { IsPresent: true } peer && peer.Announcement?.HistoryId.Incarnation != incarnation;
     }
 
     private static string Describe(List<VoterDiagnosis> voters, string register)

@@ -5,8 +5,8 @@ using Gossip.Runtime;
 namespace Gossip.PaxosHost;
 
 /// <summary>
-/// Gossips two values about a replicated register (the table or the lock store). The notice (<c>PaxosAnnouncement</c>) describes this node's replica, vote and
-/// register. The height is the register's version number. The first change after a quiet period is announced immediately, and further changes are
+/// Gossips two values about a replicated register (the table or the lock store). The announcement (<c>PaxosAnnouncement</c>) describes this node's replica,
+/// vote and register. The height is the register's version number. The first change after a quiet period is announced immediately, and further changes are
 /// rate-limited.
 /// </summary>
 internal sealed class AnnouncementPublisher : IAsyncDisposable
@@ -25,13 +25,13 @@ internal sealed class AnnouncementPublisher : IAsyncDisposable
     private readonly Scheduler _scheduler;
     private readonly Action<MetadataLimitException> _onRefused;
     private readonly Task _run;
-    private PaxosAnnouncement? _notice;
+    private PaxosAnnouncement? _announcement;
     private long _height = NoHeight;
     private bool _isWithdrawn;
 
-    /// <param name="keys">The keys under which the notice and the height are announced.</param>
+    /// <param name="keys">The keys under which the announcement and the height are announced.</param>
     /// <param name="node">Announces the values.</param>
-    /// <param name="onRefused">Called if the node's tags and metadata leave no room for the notice.</param>
+    /// <param name="onRefused">Called if the node's tags and metadata leave no room for the announcement.</param>
     /// <param name="stopped">Ends the publisher.</param>
     public AnnouncementPublisher(RegisterGossipKeys keys, INodeContext node, Action<MetadataLimitException> onRefused, CancellationToken stopped)
     {
@@ -43,7 +43,7 @@ internal sealed class AnnouncementPublisher : IAsyncDisposable
     }
 
     /// <summary>Sets the values to announce. The height may be <see cref="NoHeight"/>.</summary>
-    public void SetNotice(PaxosAnnouncement notice, long height)
+    public void SetAnnouncement(PaxosAnnouncement announcement, long height)
     {
         if (height >= 0)
         {
@@ -52,18 +52,18 @@ internal sealed class AnnouncementPublisher : IAsyncDisposable
 
         lock (_gate)
         {
-            if (notice == _notice && height <= _height)
+            if (announcement == _announcement && height <= _height)
             {
                 return;
             }
 
-            _notice = notice;
+            _announcement = announcement;
             _height = Math.Max(height, _height);
             ScheduleNext();
         }
     }
 
-    /// <summary>Deletes the notice for good.</summary>
+    /// <summary>Deletes the announcement permanently.</summary>
     public void Withdraw()
     {
         lock (_gate)
@@ -95,27 +95,27 @@ internal sealed class AnnouncementPublisher : IAsyncDisposable
 
     private async Task RunAsync(CancellationToken stopped)
     {
-        PaxosAnnouncement? announcedNotice = null;
+        PaxosAnnouncement? announcedAnnouncement = null;
         var announcedHeight = NoHeight;
         var isRefused = false;
         while (true)
         {
             await Strand.ResumeCall(_due.WaitAsync(CancellationToken.None), stopped).ConfigureAwait(false);
-            PaxosAnnouncement? notice;
+            PaxosAnnouncement? announcement;
             long height;
             lock (_gate)
             {
-                notice = _isWithdrawn ? null : _notice;
+                announcement = _isWithdrawn ? null : _announcement;
                 height = _height;
             }
 
             try
             {
-                if (notice != announcedNotice)
+                if (announcement != announcedAnnouncement)
                 {
-                    var value = notice is null ? default(MetadataValue?) : notice.Encode();
-                    await _node.AnnounceAsync(_keys.Notice, value, stopped).ConfigureAwait(false);
-                    announcedNotice = notice;
+                    var value = announcement is null ? default(MetadataValue?) : announcement.Encode();
+                    await _node.AnnounceAsync(_keys.Announcement, value, stopped).ConfigureAwait(false);
+                    announcedAnnouncement = announcement;
                 }
 
                 if (height > announcedHeight)
@@ -128,7 +128,7 @@ internal sealed class AnnouncementPublisher : IAsyncDisposable
             }
             catch (MetadataLimitException e)
             {
-                // The user's metadata leaves no room. Without its notice the node cannot take part in the agreement, so it keeps trying.
+                // The user's metadata leaves no room. Without its announcement the node cannot take part in Paxos, so it keeps trying.
                 if (!isRefused)
                 {
                     _onRefused(e);

@@ -10,9 +10,9 @@ namespace Gossip.PaxosHost;
 /// <param name="runPump">Runs the pump if it has work.</param>
 internal sealed class CompletionBatcher(TimeProvider threadTime, Action runPump)
 {
-    private readonly WorkChain _chain = new(threadTime, afterBurst: runPump);
+    private readonly OrderedWorkQueue _chain = new(threadTime, afterBurst: runPump);
 
-    public void Add(IChainedWork caller) => _chain.Add(caller);
+    public void Add(IOrderedWorkItem caller) => _chain.Add(caller);
 
     /// <summary>Runs the pump for a call that was just queued, unless more callers are about to resume. A caller that blocks does not wait for them.</summary>
     public void AfterCall()

@@ -29,7 +29,7 @@ internal sealed class PaxosBypass(INodeContext node)
     private ulong _lastId = node.TimeProvider.CreateFirstId(); // a register that is opened again must not reuse its ids
 
     public static bool Carries(ClusterMember to, MessageKind kind, int bytes) =>
-        bytes <= (kind == MessageKind.Proposal ? SlowLinks.SmallProposalBytes : SlowLinks.SmallBytes);
+        bytes <= (kind == MessageKind.Proposal ? SlowLinkLimits.SmallProposalBytes : SlowLinkLimits.SmallBytes);
 
     /// <summary>Takes the id by which the receiver recognises the second copy of a packet.</summary>
     public ulong TakeId() => Interlocked.Increment(ref _lastId);

@@ -82,7 +82,8 @@ internal static partial class PaxosLog
         64,
         LogLevel.Error,
         "Split brain: a member uses the {Register} of another cluster. {Text}. Two clusters never merge. "
-            + $"{DataLoss.CompareFirst} The side that you stop loses its data, so export its store. Then follow \"Two clusters\" in docs/orleans/recovery.md.")]
+            + $"{DataLossWarning.CompareFirst} The side that you stop loses its data, so export its store. "
+            + "Then follow \"Two clusters\" in docs/orleans/recovery.md.")]
     public static partial void ForeignCluster(ILogger logger, string register, string text);
 
     [LoggerMessage(
@@ -126,7 +127,7 @@ internal static partial class PaxosLog
         71,
         LogLevel.Error,
         "This node has stopped voting, because its data directory is a copy or a restored backup: {Witness} has seen a newer version. "
-            + $"Move the directory away and restart the node. {DataLoss.OfDirectory}.")]
+            + $"Move the directory away and restart the node. {DataLossWarning.OfDirectory}.")]
     public static partial void StoreSuperseded(ILogger logger, string witness);
 
     [LoggerMessage(72, LogLevel.Information, "This node stores its copy of the {Register} in {Directory}.")]
@@ -177,7 +178,7 @@ internal static partial class PaxosLog
         82,
         LogLevel.Error,
         "Split brain: a member uses a different recovery of the same {Register}. {Text}. The two never merge. "
-            + $"{DataLoss.CompareFirst} The side that you stop loses its writes since the split, so export its store. "
+            + $"{DataLossWarning.CompareFirst} The side that you stop loses its writes since the split, so export its store. "
             + "Then follow \"Two clusters\" in docs/orleans/recovery.md.")]
     public static partial void RivalSuccessor(ILogger logger, string register, string text);
 
@@ -222,7 +223,7 @@ internal static partial class PaxosLog
             + "that file can hold writes that are now missing. `gossip store import` reads a .backup file. Delete the file after you have checked the data.")]
     public static partial void CopySetAside(ILogger logger, string register, string file);
 
-    [LoggerMessage(89, LogLevel.Error, $"The {{Register}} is restarting empty, {Diagnosis.WhyEmpty}.")]
+    [LoggerMessage(89, LogLevel.Error, $"The {{Register}} is restarting empty, {UnavailabilityDiagnosis.WhyEmpty}.")]
     public static partial void BeginningEmpty(ILogger logger, string register);
 
     [LoggerMessage(

@@ -4,7 +4,7 @@ using Gossip.Wire;
 namespace Gossip.PaxosHost;
 
 /// <summary>
-/// Encodes and decodes the packets of the agreement (consensus) protocol. A packet has the common header, followed by one message and the generation of the
+/// Encodes and decodes the packets of the Paxos protocol. A packet has the common header, followed by one message and the generation of the
 /// node that made the request. The generation lets a restarted node ignore answers to requests from before its restart.
 /// </summary>
 internal static class PaxosPacket

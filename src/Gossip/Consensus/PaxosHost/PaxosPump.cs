@@ -6,7 +6,7 @@ using Gossip.Runtime;
 namespace Gossip.PaxosHost;
 
 /// <summary>
-/// Feeds queued items to a node's agreement engine, and then processes the engine's output (the outbox). A message is usually handled on the thread that
+/// Feeds queued items to a node's Paxos engine, and then processes the engine's output (the outbox). A message is usually handled on the thread that
 /// received it. This pump is separate from the membership pump, so that processing a large value cannot delay a probe.
 /// </summary>
 internal sealed class PaxosPump : WorkLoop, IAsyncDisposable

@@ -153,7 +153,7 @@ internal sealed class PaxosRouter(NodeInstance self, PaxosPump pump, PaxosTransp
             case { Body: Inquiry inquiry }:
                 var sender = new NodeInstance(from, message.Generation);
                 var body = extension?.OnInquiry(engine, now, sender, inquiry.Body.Span);
-                Deliver(new GatedReply(sender, body is null ? null : new InquiryReply(body) { Tag = inquiry.Tag }, null, null));
+                Deliver(new DurableReply(sender, body is null ? null : new InquiryReply(body) { Tag = inquiry.Tag }, null, null));
                 break;
             case { Body: InquiryReply reply }:
                 engine.OnReply(now, from, reply);
@@ -186,17 +186,17 @@ internal sealed class PaxosRouter(NodeInstance self, PaxosPump pump, PaxosTransp
 
     /// <summary>The sender need not be a known voter. The coordinator may be leaving, or this node may not know yet that the sender is a voter.</summary>
     private static bool MaySendEvents(PaxosEngine engine, NodeId sender) =>
-        engine.Configuration?.HasVoterOn(sender) == true || engine.Peers.GetValueOrDefault(sender)?.Notice is { IsObserver: false };
+        engine.Configuration?.HasVoterOn(sender) == true || engine.Peers.GetValueOrDefault(sender)?.Announcement is { IsObserver: false };
 
-    private void CountWaitingAnswers(in GatedReply gated, int sign)
+    private void CountWaitingAnswers(in DurableReply gated, int sign)
     {
-        if (gated.Reply is Report { Findings: { } findings })
+        if (gated.Reply is QueryReply { QueryResults: { } queryResults })
         {
-            Interlocked.Add(ref _waitingAnswerBytes, sign * findings.SizeHint);
+            Interlocked.Add(ref _waitingAnswerBytes, sign * queryResults.SizeHint);
         }
     }
 
-    private void Deliver(GatedReply gated)
+    private void Deliver(DurableReply gated)
     {
         CountWaitingAnswers(gated, sign: -1);
         if (gated.Reply is not { } reply)

@@ -7,14 +7,14 @@ using Gossip.Wire;
 
 namespace Gossip.PaxosHost;
 
-/// <summary>A decoded agreement message, with the generation of the node that made the original request.</summary>
+/// <summary>A decoded Paxos message, with the generation of the node that made the original request.</summary>
 internal sealed record PaxosMessage(ulong Generation, object Body)
 {
     /// <summary>The further proposals or answers of the same packet, or null.</summary>
     public List<PaxosMessage>? Further { get; init; }
 }
 
-/// <summary>Encodes and sends the messages of a register's agreement (consensus) protocol, and decodes received ones. Thread-safe.</summary>
+/// <summary>Encodes and sends the messages of a register's Paxos protocol, and decodes received ones. Thread-safe.</summary>
 internal sealed class PaxosTransport(INodeContext node, NodeInstance self, IRegisterFormat format, RegisterRole role)
 {
     private const int MaxSharedBytes = 64 * 1024;
@@ -80,7 +80,7 @@ internal sealed class PaxosTransport(INodeContext node, NodeInstance self, IRegi
                 count++;
             }
 
-            var packing = keepsOrder ? new Packing(MaxSharedBytes, MayOvertake: false) : new Packing(SlowLinks.SmallBytes, MayOvertake: true);
+            var packing = keepsOrder ? new Packing(MaxSharedBytes, MayOvertake: false) : new Packing(SlowLinkLimits.SmallBytes, MayOvertake: true);
             isSent &= SendTogether(new NodeInstance(to, self.Generation), MessageKind.Proposal, proposals[..count], Proposal.Write, packing);
             proposals = proposals[count..];
         }
@@ -232,7 +232,7 @@ internal sealed class PaxosTransport(INodeContext node, NodeInstance self, IRegi
         _ => null,
     };
 
-    private PacketHeader Header => node.Header() with { Kind = PacketKind.Agreement };
+    private PacketHeader Header => node.Header() with { Kind = PacketKind.Paxos };
 
     /// <summary>The size up to which messages share a packet, and whether a small packet may take the bypass.</summary>
     private readonly record struct Packing(int MaxBytes, bool MayOvertake);

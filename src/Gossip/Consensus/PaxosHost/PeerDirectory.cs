@@ -11,7 +11,7 @@ internal sealed class PeerDirectory(RegisterGossipKeys keys)
 {
     private readonly Dictionary<NodeId, (ClusterMember Member, PaxosPeer Peer)> _known = [];
 
-    public static PaxosAnnouncement? ReadNotice(ClusterMember member, string key) =>
+    public static PaxosAnnouncement? ReadAnnouncement(ClusterMember member, string key) =>
         member.SystemMetadata.TryGet(key, out byte[]? bytes) && bytes is not null
             ? PaxosAnnouncement.Read(bytes)
             : null;
@@ -52,8 +52,8 @@ internal sealed class PeerDirectory(RegisterGossipKeys keys)
 
     private PaxosPeer CreatePeer(ClusterMember member, ClusterMember? previousMember, PaxosPeer? previousPeer)
     {
-        var (notice, tableNotice) = previousMember is not null && ReferenceEquals(previousMember.SystemMetadata, member.SystemMetadata)
-            ? (previousPeer!.Notice, previousPeer.TableNotice)
+        var (announcement, tableAnnouncement) = previousMember is not null && ReferenceEquals(previousMember.SystemMetadata, member.SystemMetadata)
+            ? (previousPeer!.Announcement, previousPeer.TableAnnouncement)
             : Decode(member);
         var presence = member switch
         {
@@ -65,22 +65,22 @@ internal sealed class PeerDirectory(RegisterGossipKeys keys)
             ? (long)version
             : 0;
         var isRefusing = presence == PeerPresence.Dead && member.Verdict is MemberVerdict.Refusing or MemberVerdict.Ended;
-        return new PaxosPeer(member.Id, member.Endpoint, presence, notice, height)
+        return new PaxosPeer(member.Id, member.Endpoint, presence, announcement, height)
         {
-            TableNotice = tableNotice,
+            TableAnnouncement = tableAnnouncement,
             IsRefusing = isRefusing,
             HasAnnouncedStop = MinorityShutdown.IsAnnounced(member),
             IsStarting = SiloMetadata.MayFailToStart(member),
         };
     }
 
-    private (PaxosAnnouncement? Notice, PaxosAnnouncement? TableNotice) Decode(ClusterMember member)
+    private (PaxosAnnouncement? Announcement, PaxosAnnouncement? TableAnnouncement) Decode(ClusterMember member)
     {
-        if (ReadNotice(member, keys.Notice) is { } notice)
+        if (ReadAnnouncement(member, keys.Announcement) is { } announcement)
         {
-            return (notice, null);
+            return (announcement, null);
         }
 
-        return keys.TableNotice is { } table ? (null, ReadNotice(member, table)) : default;
+        return keys.TableAnnouncement is { } table ? (null, ReadAnnouncement(member, table)) : default;
     }
 }

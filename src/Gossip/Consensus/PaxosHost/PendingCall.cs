@@ -4,13 +4,13 @@ using Gossip.Primitives;
 namespace Gossip.PaxosHost;
 
 /// <summary>
-/// A read or change that is waiting for its result from the agreement engine. The caller uses <see cref="WaitAsync"/>; only the engine's processing loop (the
+/// A read or change that is waiting for its result from the Paxos engine. The caller uses <see cref="WaitAsync"/>; only the engine's processing loop (the
 /// pump) calls the other methods. Callers resume in the order in which their calls finished. The pool's local queues would reverse that order, and the
 /// last of several competing writers would always go first.
 /// </summary>
 /// <param name="isChange">Whether the call may change the register.</param>
 /// <param name="callers">Resumes the caller.</param>
-internal sealed class PendingCall(bool isChange, CompletionBatcher callers) : IThreadPoolWorkItem, IChainedWork
+internal sealed class PendingCall(bool isChange, CompletionBatcher callers) : IThreadPoolWorkItem, IOrderedWorkItem
 {
     private readonly TaskCompletionSource<ClientResult> _completion = new();
     private readonly Strand? _strand = Strand.OfCall;
@@ -63,7 +63,7 @@ internal sealed class PendingCall(bool isChange, CompletionBatcher callers) : IT
 
     void IThreadPoolWorkItem.Execute() => _completion.TrySetResult(_result!);
 
-    int IChainedWork.Run()
+    int IOrderedWorkItem.Run()
     {
         callers.BeforeResume();
         _completion.TrySetResult(_result!);

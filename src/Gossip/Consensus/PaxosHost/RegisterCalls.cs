@@ -10,12 +10,12 @@ internal sealed class RegisterCalls(RegisterRole role, PaxosEngine engine, Paxos
 {
     private readonly Dictionary<Ticket, PendingCall> _calls = [];
     private readonly Dictionary<Ticket, Action<ClientResult>> _changeCallbacks = [];
-    private readonly Dictionary<Ticket, TurnHandle> _turns = [];
+    private readonly Dictionary<Ticket, WriteTurnHandle> _turns = [];
     private readonly CompletionBatcher _callers = new(node.ThreadTime, pump.RunHere);
     private Ticket _lastTicket;
 
     /// <summary>The slow flushes of this node's disk, which the error of a failed call mentions.</summary>
-    public SlowFlushes? Flushes { get; init; }
+    public SlowFlushTracker? Flushes { get; init; }
 
     /// <summary>
     /// Runs a read or a change, and throws if it fails. <paramref name="begin"/> starts it, and gets the engine, the time and a ticket (the number of the
@@ -66,7 +66,7 @@ internal sealed class RegisterCalls(RegisterRole role, PaxosEngine engine, Paxos
     public async ValueTask<IAsyncDisposable> TakeTurnAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var turn = new TurnHandle(number => pump.Post((engine, _) => engine.Turns.End(number)));
+        var turn = new WriteTurnHandle(number => pump.Post((engine, _) => engine.Turns.End(number)));
         pump.Post(
             (engine, now) =>
             {
@@ -119,5 +119,5 @@ internal sealed class RegisterCalls(RegisterRole role, PaxosEngine engine, Paxos
             + "Results of inactive clients expire after a few minutes. Try again later."
         : TableStatusReport.DescribeUnavailability(engine, setup, node.LastFailedJoin, pump.Now) + DescribeOwnDisk();
 
-    private string DescribeOwnDisk() => Flushes?.Latest is { } flush ? $" {SlowFlushes.Describe(flush.Duration)}" : "";
+    private string DescribeOwnDisk() => Flushes?.Latest is { } flush ? $" {SlowFlushTracker.Describe(flush.Duration)}" : "";
 }

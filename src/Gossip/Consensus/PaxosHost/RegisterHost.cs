@@ -7,7 +7,7 @@ using Gossip.Wire;
 namespace Gossip.PaxosHost;
 
 /// <summary>
-/// Hosts one replicated register (the table or the lock store) on a node. It connects the agreement (consensus) engine to a pump, local storage and the
+/// Hosts one replicated register (the table or the lock store) on a node. It connects the Paxos engine to a pump, local storage and the
 /// network. Nothing is sent before it is started.
 /// </summary>
 internal sealed class RegisterHost : INodeService, IRegister, IAsyncDisposable
@@ -54,7 +54,7 @@ internal sealed class RegisterHost : INodeService, IRegister, IAsyncDisposable
         _writer = new StorageWriter(storage, OnDiskConditionChanged, node.TimeProvider)
         {
             Superseded = DurableStorage is null ? null : new SupersededCopies(node, role, DurableStorage),
-            Flushes = new SlowFlushes(node.TimeProvider, OnSlowFlush),
+            Flushes = new SlowFlushTracker(node.TimeProvider, OnSlowFlush),
         };
         _publisher = new AnnouncementPublisher(role.Keys, node, error => PaxosLog.NoticeRefused(node.Logger, role.Name, error), _stop.Token);
         Pump = new PaxosPump(_engine, outbox, ProcessOutbox, node.TimeProvider) { Name = role.Name, Failed = OnPumpFailed };
@@ -121,13 +121,13 @@ internal sealed class RegisterHost : INodeService, IRegister, IAsyncDisposable
     /// <summary>The error that keeps this node from writing to its storage at present, or null.</summary>
     public Exception? StorageError { get; private set; }
 
-    /// <inheritdoc cref="SlowFlushes.Latest"/>
+    /// <inheritdoc cref="SlowFlushTracker.Latest"/>
     public SlowFlush? SlowFlush => _writer.Flushes?.Latest;
 
     /// <summary>The number of times that this node became the coordinator.</summary>
     public long Elections => _elections.Value;
 
-    public PacketKind? Packets => PacketKind.Agreement;
+    public PacketKind? Packets => PacketKind.Paxos;
 
     /// <summary>
     /// Whether the pump has work, or the files are being closed. A virtual clock must not run past the timeout of the shutdown while the real disk works.
@@ -245,8 +245,8 @@ internal sealed class RegisterHost : INodeService, IRegister, IAsyncDisposable
     public void MarkOutdated() => _writer.MarkOutdated();
 
     /// <summary>
-    /// Stops voting after another process has opened the directory. The notice is withdrawn, because members would take two open counts of one replica for a
-    /// copied directory, and the new owner would mark it as outdated.
+    /// Stops voting after another process has opened the directory. The announcement is withdrawn, because members would take two open counts of one replica
+    /// for a copied directory, and the new owner would mark it as outdated.
     /// </summary>
     public void OnDirectoryLost()
     {
@@ -330,7 +330,7 @@ internal sealed class RegisterHost : INodeService, IRegister, IAsyncDisposable
         }
 
         var committedHeight = _engine.IsLeading ? _engine.Proposer.Chosen?.State.Height : null;
-        _publisher.SetNotice(_engine.Notice, committedHeight ?? AnnouncementPublisher.NoHeight);
+        _publisher.SetAnnouncement(_engine.Announcement, committedHeight ?? AnnouncementPublisher.NoHeight);
         _extension?.OnBatch(_engine.HistoryId);
         if (_readView is not null)
         {
@@ -375,7 +375,7 @@ internal sealed class RegisterHost : INodeService, IRegister, IAsyncDisposable
         _held = Setup.Answerer is not null && _engine.Acceptor.IsVoter ? _engine.Acceptor.Value : null;
     }
 
-    private void OnSlowFlush(TimeSpan duration) => PaxosLog.FlushIsSlow(_node.Logger, SlowFlushes.Describe(duration), DurableStorage?.Path);
+    private void OnSlowFlush(TimeSpan duration) => PaxosLog.FlushIsSlow(_node.Logger, SlowFlushTracker.Describe(duration), DurableStorage?.Path);
 
     private void OnPumpFailed(Exception error)
     {

@@ -39,8 +39,8 @@ internal sealed record RegisterRole(
 }
 
 /// <summary>The keys under which nodes gossip what they know of one replicated register (the table or the lock store).</summary>
-/// <param name="Notice">The key of a node's <see cref="PaxosAnnouncement"/>.</param>
+/// <param name="Announcement">The key of a node's <see cref="PaxosAnnouncement"/>.</param>
 /// <param name="Height">The key of the register's version number (see <see cref="IRegisterState.Height"/>), which the coordinator announces.</param>
 /// <param name="HeightStep">The version number is announced only when it reaches the next multiple of this number.</param>
-/// <param name="TableNotice">For the lock store, the key of the table's notice. See <see cref="PaxosPeer.TableNotice"/>.</param>
-internal sealed record RegisterGossipKeys(string Notice, string Height, long HeightStep = 1, string? TableNotice = null);
+/// <param name="TableAnnouncement">For the lock store, the key of the table's announcement. See <see cref="PaxosPeer.TableAnnouncement"/>.</param>
+internal sealed record RegisterGossipKeys(string Announcement, string Height, long HeightStep = 1, string? TableAnnouncement = null);

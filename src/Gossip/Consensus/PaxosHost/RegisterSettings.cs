@@ -140,7 +140,7 @@ internal sealed record RegisterSettings(ReplicaLabel Label, string? DataDirector
         OpenCount = storage is DiskStorage durable ? durable.Ownership.OpenCount : 0,
         ReplacesDamagedStorage = storage is DiskStorage { ReplacesDamaged: true },
         RandomSeed = randomSeed,
-        ClientTiming = new ClientTiming { MaxBypassedBytes = HasShortLease ? SlowLinks.MaxBypassedBytesForShortLease : SlowLinks.MaxBypassedBytes },
+        ClientTiming = new ClientTiming { MaxBypassedBytes = HasShortLease ? SlowLinkLimits.MaxBypassedBytesForShortLease : SlowLinkLimits.MaxBypassedBytes },
 
         // Wait long enough for the members to contact this node if it has just restarted.
         BootstrapTiming = new BootstrapTiming

@@ -19,10 +19,10 @@ internal static class SplitBrainFinder
     public static TableConflict? FindInside(ClusterView view, RegisterRole role)
     {
         var groups = view.Present
-            .Select(member => new PaxosPeer(member.Id, member.Endpoint, PeerPresence.Present, PeerDirectory.ReadNotice(member, role.Keys.Notice)))
-            .Where(static peer => peer.Notice is { HistoryId.IsNone: false })
-            .GroupBy(static peer => peer.Notice!.HistoryId.Incarnation)
-            .Select(group => (group.First().Notice!.HistoryId, Side: Describe([.. group]), IsOwn: group.Any(peer => peer.Id == view.Local.Id)))
+            .Select(member => new PaxosPeer(member.Id, member.Endpoint, PeerPresence.Present, PeerDirectory.ReadAnnouncement(member, role.Keys.Announcement)))
+            .Where(static peer => peer.Announcement is { HistoryId.IsNone: false })
+            .GroupBy(static peer => peer.Announcement!.HistoryId.Incarnation)
+            .Select(group => (group.First().Announcement!.HistoryId, Side: Describe([.. group]), IsOwn: group.Any(peer => peer.Id == view.Local.Id)))
             .ToList();
 
         // The members of a register without a majority are about to follow its successor.
@@ -51,9 +51,10 @@ internal static class SplitBrainFinder
 
     private static TableMembers Describe(List<PaxosPeer> members)
     {
-        var first = members.MinBy(static peer => peer.Notice!.Generation)!;
-        var voters = members.Select(static peer => peer.Notice!.Configuration).MaxBy(static configuration => configuration?.Epoch);
-        var hasMajority = voters is not null && QuorumLoss.IsQuorate(voters, first.Notice!.HistoryId, self: default, members.ToDictionary(peer => peer.Id));
-        return new TableMembers(first.Address, hasMajority, members.Count, first.Notice!.Generation, first.Notice.HistoryId.ToMark().Table);
+        var first = members.MinBy(static peer => peer.Announcement!.Generation)!;
+        var voters = members.Select(static peer => peer.Announcement!.Configuration).MaxBy(static configuration => configuration?.Epoch);
+        var hasMajority = voters is not null
+            && QuorumLoss.IsQuorate(voters, first.Announcement!.HistoryId, self: default, members.ToDictionary(peer => peer.Id));
+        return new TableMembers(first.Address, hasMajority, members.Count, first.Announcement!.Generation, first.Announcement.HistoryId.ToMark().Table);
     }
 }

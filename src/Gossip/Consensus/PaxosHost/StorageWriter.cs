@@ -47,7 +47,7 @@ internal sealed class StorageWriter(IAcceptorStorage storage, Action<DiskConditi
     public SupersededCopies? Superseded { get; init; }
 
     /// <summary>Measures the writes that replies wait for.</summary>
-    public SlowFlushes? Flushes { get; init; }
+    public SlowFlushTracker? Flushes { get; init; }
 
     public Task Closing { get; private set; } = Task.CompletedTask;
 

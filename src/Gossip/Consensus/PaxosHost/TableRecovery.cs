@@ -141,7 +141,7 @@ public sealed class TableSupersededException : GossipException
 {
     /// <summary>Creates the exception.</summary>
     public TableSupersededException(string message)
-        : this(message, DataLoss.BeginAnew)
+        : this(message, DataLossWarning.BeginAnew)
     {
     }
 

@@ -80,7 +80,7 @@ public sealed record TableStatus
     /// <summary>How full the locks and the key-value store are. Null if no node has used them, or this node has not yet heard from their voters.</summary>
     public StoreUsage? StoreUsage { get; init; }
 
-    /// <summary>The number of seats whose voters are not serving.</summary>
+    /// <summary>The number of voters that are not serving.</summary>
     internal int MissingVoters => Voters.Count(static voter => voter.State != TableVoterState.Serving);
 
     /// <summary>Whether the table is only waiting for nodes to start, that is, for nodes that this node has never seen.</summary>

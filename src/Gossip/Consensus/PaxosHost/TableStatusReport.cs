@@ -25,7 +25,7 @@ internal static class TableStatusReport
             IsUnheardOf = IsUnheardOf(engine, setup),
             IsPreparing = engine.AwaitsCopy,
         };
-        return WithLags(status, acceptors, engine.Peers.Values, engine.Notice);
+        return WithLags(status, acceptors, engine.Peers.Values, engine.Announcement);
     }
 
     /// <summary>
@@ -33,8 +33,9 @@ internal static class TableStatusReport
     /// </summary>
     public static TableStatus WithLags(TableStatus status, ImmutableArray<AcceptorId> acceptors, IEnumerable<PaxosPeer> peers, PaxosAnnouncement? own)
     {
-        var notices = peers.Where(peer => peer.IsPresent || !status.HasQuorum).Select(static peer => peer.Notice).Append(own).ToList();
-        ImmutableArray<TableVoter> voters = [.. status.Voters.Zip(acceptors, (voter, id) => WithLag(voter, VoterLag.Find(id, status.Incarnation, notices)))];
+        var announcements = peers.Where(peer => peer.IsPresent || !status.HasQuorum).Select(static peer => peer.Announcement).Append(own).ToList();
+        ImmutableArray<TableVoter> voters =
+            [.. status.Voters.Zip(acceptors, (voter, id) => WithLag(voter, VoterLag.Find(id, status.Incarnation, announcements)))];
         if (voters.Select(static voter => voter.LagText).OfType<string>().ToList() is not [_, ..] lags)
         {
             return status;
@@ -87,18 +88,21 @@ internal static class TableStatusReport
         return allServe ? $"{engine.Diagnosis.DescribeUnavailability(now)} {addresses}" : engine.Diagnosis.DescribeUnavailability(now);
     }
 
-    /// <summary>Describes a voter on another node. A restarted node may have a new replica, and its notice then says nothing about the listed voter.</summary>
+    /// <summary>
+    /// Describes a voter on another node. A restarted node may have a new replica, and its announcement then says nothing about the listed voter.
+    /// </summary>
     public static TableVoter Describe(AcceptorId voter, PaxosPeer? peer, TableVoterState state)
     {
-        var notice = peer?.Notice;
-        bool? isDurable = notice is not null && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null;
+        var announcement = peer?.Announcement;
+        bool? isDurable = announcement is not null && announcement.ReplicaId == voter.ReplicaId ? announcement.IsDurable : null;
         return new TableVoter(
             voter.Node, peer?.Address.SocketPart.ToIPEndPoint(), isDurable, state)
-        { Zone = notice?.Zone ?? "", Kernel = notice?.Kernel ?? 0 };
+        { Zone = announcement?.Zone ?? "", Kernel = announcement?.Kernel ?? 0 };
     }
 
     private static bool IsUnheardOf(PaxosEngine engine, PaxosSetup setup) =>
-        engine.Configuration is null && !setup.ReplacesDamagedStorage && !engine.Peers.Values.Any(static peer => peer.Notice is { HistoryId.IsNone: false });
+        engine.Configuration is null && !setup.ReplacesDamagedStorage
+            && !engine.Peers.Values.Any(static peer => peer.Announcement is { HistoryId.IsNone: false });
 
     /// <summary>Whether the only problem is that this node has not met enough other nodes yet, as at the start of a cluster.</summary>
     private static bool WaitsForNodes(PaxosEngine engine, PaxosSetup setup, Instant now)
@@ -111,7 +115,7 @@ internal static class TableStatusReport
 
         if (engine.Configuration is not { Acceptors: var voters })
         {
-            return peers.Count + 1 < setup.Bootstrap.InitialNodes && peers.Values.All(static peer => peer.Notice is { HistoryId.IsNone: true });
+            return peers.Count + 1 < setup.Bootstrap.InitialNodes && peers.Values.All(static peer => peer.Announcement is { HistoryId.IsNone: true });
         }
 
         if (!voters.Any(IsUnknown))
@@ -126,7 +130,7 @@ internal static class TableStatusReport
         bool IsUnknown(AcceptorId voter) => voter.Node != setup.Self.Id && !peers.ContainsKey(voter.Node) && !UnlistedVoters.MayBeGivenUp(voter);
 
         // A damaged voter needs a majority for its new copy. It counts as waiting, so that a platform that starts nodes one by one starts the others.
-        bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Notice?.ReplicaId != voter.ReplicaId : engine.AwaitsCopy;
+        bool AwaitsCopy(AcceptorId voter) => peers.TryGetValue(voter.Node, out var peer) ? peer.Announcement?.ReplicaId != voter.ReplicaId : engine.AwaitsCopy;
     }
 
     private static TableVoter Describe(PaxosEngine engine, PaxosSetup setup, AcceptorId voter, Instant now)

@@ -42,8 +42,8 @@ internal sealed record NodeTable(RegisterHost Agreement, TableClient Client)
             .ConfigureAwait(false);
         var stored = storage.Recovered?.CreateCheckpoint();
         var setup = settings.CreateSetup(node, storage, TableFormat.Instance, bootstrap, random.NextUInt64()) with { Name = role.Name };
-        var agreement = new RegisterHost(node, role, setup, storage, settings.Metrics);
-        return new NodeTable(agreement, new TableClient(agreement, node, options))
+        var register = new RegisterHost(node, role, setup, storage, settings.Metrics);
+        return new NodeTable(register, new TableClient(register, node, options))
         {
             IsRestored = stored is not null,
             StoredHistoryId = stored?.HistoryId ?? default,

@@ -19,7 +19,7 @@ internal sealed class TableClient : ITableClient
     private readonly TimeProvider _time;
     private readonly CancellationToken _stopped;
     private readonly SnapshotCache _snapshots = new();
-    private readonly Feed<long> _versions = new(-1); // the highest version number that this node knows
+    private readonly ObservableValue<long> _versions = new(-1); // the highest version number that this node knows
     private readonly HeartbeatPublisher _heartbeats;
     private readonly WriteQueue _writes = new();
 
@@ -32,13 +32,13 @@ internal sealed class TableClient : ITableClient
         Timeout = options.OperationTimeout;
         _floor = options.VersionFloor;
         _heartbeats = new HeartbeatPublisher(node);
-        _stopped.UnsafeRegister(static feed => ((Feed<long>)feed!).Complete(), _versions);
+        _stopped.UnsafeRegister(static feed => ((ObservableValue<long>)feed!).Complete(), _versions);
     }
 
     /// <summary>The timeout of each call. Tests shorten it for the calls that must time out.</summary>
     public TimeSpan Timeout { get; set; }
 
-    private int Floor => _floor == TableVersionFloor.Clock ? ClockFloor.At(_time.GetUtcNow()) : 0;
+    private int Floor => _floor == TableVersionFloor.Clock ? ClockVersionFloor.At(_time.GetUtcNow()) : 0;
 
     /// <inheritdoc cref="TableReservedCapacity.FindWarning"/>
     public string? SizeWarning => TableReservedCapacity.FindWarning(Known);
@@ -262,7 +262,7 @@ internal sealed class TableClient : ITableClient
                 return null;
             }
 
-            TableReservedCapacity.Demand(table, key, value);
+            TableReservedCapacity.EnsureAvailable(table, key, value);
         }
 
         if (!await EnterWriteQueueAsync(expected.Stamp, cancellationToken).ConfigureAwait(false))

@@ -7,8 +7,8 @@ using Gossip.Swim;
 namespace Gossip.Tables;
 
 /// <summary>
-/// Connects a member's table to the membership protocol, which keeps other tables out (<see cref="TableGuard"/>), and calls the nodes that could create a
-/// second one (<see cref="TableAnnouncer"/>).
+/// Connects a member's table to the membership protocol, which keeps other tables out (<see cref="ClusterMergeGuard"/>), and calls the nodes that could create
+/// a second one (<see cref="TableAnnouncer"/>).
 /// </summary>
 internal sealed class TablePresence : INodeService, IAsyncDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     /// <summary>Half of a new node's wait before it bootstraps. Providers are asked less often than DNS, because they may call a platform's API.</summary>
     private readonly TimeSpan _providerInterval;
 
-    private volatile OwnTable? _own;
+    private volatile LocalTableInfo? _own;
     private volatile bool _areSeedsAway;
     private bool _hasHadSeeds;
     private bool _hasHadMajority;
@@ -42,7 +42,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
         _lookupInterval = settings.Timing.CallInterval * CallsPerLookup;
         _providerInterval = settings.Timing.ReconnectMin;
         _hasHadSeeds = settings.IsFoundByPolling;
-        _own = table.StoredHistoryId.IsNone ? null : new OwnTable(table.StoredHistoryId.ToMark(), HasMajority: true, []);
+        _own = table.StoredHistoryId.IsNone ? null : new LocalTableInfo(table.StoredHistoryId.ToMark(), HasMajority: true, []);
         _table.BatchHandled = Update;
         runtime.Seeds.Resolved = () => _table.Pump.Post(static (_, _) => { });
     }
@@ -54,7 +54,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
 
     public void OnCalled(NodeEndpoint from) => _table.Pump.TryPost((engine, now) => engine.OnCalled(now, from), bytes: 0);
 
-    public void OnRivalJoined(RivalTable rival) => _table.Pump.Post((engine, now) => engine.OnRival(now, rival.Table, rival.IsOlder));
+    public void OnRivalJoined(ConflictingTable rival) => _table.Pump.Post((engine, now) => engine.OnRival(now, rival.Table, rival.IsOlder));
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_lookups, _providerPolls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -83,7 +83,7 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
             addresses = last.Founders; // the record compares its list by reference
         }
 
-        var own = new OwnTable(engine.HistoryId.ToMark(), engine.IsQuorate, addresses, IsInMemory: _table.Setup.IsBeyondLoopback && !engine.UsesDisks);
+        var own = new LocalTableInfo(engine.HistoryId.ToMark(), engine.IsQuorate, addresses, IsInMemory: _table.Setup.IsBeyondLoopback && !engine.UsesDisks);
         if (own != _own)
         {
             _own = own;
@@ -106,10 +106,10 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     {
         var runningLists = engine.Peers.Values
             .Where(peer => view.Find(peer.Id)?.State == MemberState.Alive)
-            .Select(static peer => peer.Notice)
-            .Append(engine.Notice)
-            .Where(static notice => notice?.BootstrapIndex >= 0)
-            .Select(static notice => notice!.BootstrapList)
+            .Select(static peer => peer.Announcement)
+            .Append(engine.Announcement)
+            .Where(static announcement => announcement?.BootstrapIndex >= 0)
+            .Select(static announcement => announcement!.BootstrapList)
             .ToHashSet();
         var addresses = FindLoneBootstrapNodes(engine, view, runningLists).Union(FindRival(view));
 
@@ -126,8 +126,8 @@ internal sealed class TablePresence : INodeService, IAsyncDisposable
     /// <remarks>Nodes without options need no call, because they find each other at the default ports. Nor do nodes with <c>SeedsListAllNodes</c>.</remarks>
     private IEnumerable<NodeEndpoint> FindLoneBootstrapNodes(PaxosEngine engine, ClusterView view, HashSet<Guid> runningLists) =>
         from peer in engine.Peers.Values
-        where _table.Setup.Bootstrap.Mode.Listening != Listening.None && peer.Notice is { BootstrapIndex: >= 0, Expect: 0 } notice
-            && !runningLists.Contains(notice.BootstrapList) && !_runtime.Seeds.IsAlive(view, peer.Address)
+        where _table.Setup.Bootstrap.Mode.Listening != StartupListenPeriod.None && peer.Announcement is { BootstrapIndex: >= 0, Expect: 0 } announcement
+            && !runningLists.Contains(announcement.BootstrapList) && !_runtime.Seeds.IsAlive(view, peer.Address)
         select peer.Address;
 
     /// <summary>Finds a node of another table that only other members have met. Otherwise the two sides would lose each other when one node stops.</summary>

@@ -14,7 +14,7 @@ internal static class TableReservedCapacity
         version.Stamp < known.Version.Stamp || version.Stamp - known.Version.Stamp < (TableLimits.MaxApplicationBytes - known.SizeInBytes) / MaxGrowthOfCommit;
 
     /// <exception cref="TableLimitException">The row would grow the table into the reserved room.</exception>
-    public static void Demand(TableState table, string key, ReadOnlyMemory<byte> value)
+    public static void EnsureAvailable(TableState table, string key, ReadOnlyMemory<byte> value)
     {
         var growth = TableState.SizeOf(key, value) - (table.Rows.TryGetValue(key, out var row) ? TableState.SizeOf(key, row.Value) : 0);
         if (growth > 0 && table.SizeInBytes + growth > TableLimits.MaxApplicationBytes)

@@ -17,7 +17,7 @@ internal sealed class ProgramConflictMonitor(GossipNode node) : BackgroundServic
             // The start has its own check.
             if (node.State == GossipNodeState.Running)
             {
-                program.DemandNoOther(view.Present.Where(member => member.Instance.Generation <= node.Instance.Generation));
+                program.ThrowIfOtherProgram(view.Present.Where(member => member.Instance.Generation <= node.Instance.Generation));
             }
         }
     }

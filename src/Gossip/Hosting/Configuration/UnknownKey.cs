@@ -20,7 +20,7 @@ internal sealed record UnknownKey(string Path, string? Nearest, bool IsMistake)
     /// <param name="siblings">The paths of the options in its section.</param>
     /// <param name="optionsPath">The section that has the node's options, for a key that belongs there.</param>
     /// <param name="isShared">Whether another library may have keys in the section, so that a common word says nothing.</param>
-    public static UnknownKey Judge(IConfigurationSection key, IEnumerable<string> siblings, string optionsPath, bool isShared = false)
+    public static UnknownKey Evaluate(IConfigurationSection key, IEnumerable<string> siblings, string optionsPath, bool isShared = false)
     {
         var nearest = siblings.MinBy(path => SpellingSuggestion.Distance(key.Key, ConfigurationPath.GetSectionKey(path)));
         var name = ConfigurationPath.GetSectionKey(nearest) ?? "";

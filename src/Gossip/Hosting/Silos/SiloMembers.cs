@@ -36,7 +36,7 @@ internal static class SiloMembers
         }
     }
 
-    /// <summary>Adds the cordons of the living silos. A cordon is metadata, so no row of a table has it.</summary>
+    /// <summary>Adds the cordons of the live silos. A cordon is metadata, so no row of a table has it.</summary>
     public static IEnumerable<SiloEntry> WithCordons(IEnumerable<SiloEntry> silos, IReadOnlyList<ClusterMember> living)
     {
         var members = living.ToLookup(SiloMetadata.AddressOf, StringComparer.Ordinal);

@@ -5,7 +5,7 @@ using Gossip.Wire;
 namespace Gossip.Runtime;
 
 /// <summary>Writes and recognizes the questions of a <see cref="SilenceMonitor"/>. They are pings that nodes of all versions answer. Thread-safe.</summary>
-internal sealed class ConnectionPings(PumpLinks links, NodeIdentity identity, Feed<ClusterView> views)
+internal sealed class ConnectionPings(PumpLinks links, NodeIdentity identity, ObservableValue<ClusterView> views)
 {
     /// <inheritdoc cref="ITransportSink.FindSilentPeer"/>
     public SilentPeer? FindPeer(ITransportConnection connection)
@@ -13,7 +13,7 @@ internal sealed class ConnectionPings(PumpLinks links, NodeIdentity identity, Fe
         var view = views.Current;
         if ((links.FindNode(connection) ?? FindMemberAt(view, connection.Peer)) is not { } node)
         {
-            return null; // a lifeline or a bypass
+            return null; // a liveness connection or a bypass
         }
 
         var member = view.Find(node.Id);

@@ -23,7 +23,7 @@ internal interface INodeContext
     ClusterView View { get; }
 
     /// <summary>The views of the cluster, from <see cref="ClusterView.Empty"/> before the start until the node stops.</summary>
-    Feed<ClusterView> Views { get; }
+    ObservableValue<ClusterView> Views { get; }
 
     /// <summary>Whether members receive what this node announces by gossip. False for a client.</summary>
     bool SpreadsMetadata { get; }
@@ -54,7 +54,7 @@ internal interface INodeContext
     /// <summary>The node's clock. An exception of one of its timers stops the node, and not the process.</summary>
     TimeProvider TimeProvider { get; }
 
-    BackgroundGuard Guard { get; }
+    BackgroundExceptionHandler Guard { get; }
 
     /// <summary>The clock that times the work of threads. It is the real one, also in a node with a virtual clock, unless the machine is simulated.</summary>
     TimeProvider ThreadTime { get; }

@@ -47,7 +47,7 @@ internal interface INodeService
     }
 
     /// <inheritdoc cref="EngineEventKind.RivalJoined"/>
-    void OnRivalJoined(RivalTable rival)
+    void OnRivalJoined(ConflictingTable rival)
     {
     }
 

@@ -27,9 +27,9 @@ internal sealed class NodeContext : INodeContext
         var safeLogger = new SafeLogger(logger);
         Hooks = new HookFeed(Views, safeLogger);
         Logger = new WarningHookLogger(safeLogger, Hooks);
-        Guard = new BackgroundGuard(OnStepFailed, OnLoopFailed, OnCallbackFailed);
-        TimeProvider = new GuardedTime(time, Guard);
-        ThreadTime = new GuardedTime(threadTime, Guard);
+        Guard = new BackgroundExceptionHandler(OnStepFailed, OnLoopFailed, OnCallbackFailed);
+        TimeProvider = new GuardedTimeProvider(time, Guard);
+        ThreadTime = new GuardedTimeProvider(threadTime, Guard);
         ClientDirectory = new(this);
         Meter = new NodeMeter(meterFactory?.Create(new MeterOptions(NodeMeter.Name)) ?? new Meter(NodeMeter.Name), Logger);
         Meter.Counter("gossip.hooks.dropped", "{event}", "Events that were dropped because a hook was too slow.", () => Hooks.Dropped);
@@ -39,9 +39,9 @@ internal sealed class NodeContext : INodeContext
 
     public TimeProvider ThreadTime { get; }
 
-    public BackgroundGuard Guard { get; }
+    public BackgroundExceptionHandler Guard { get; }
 
-    /// <summary>The error that has ended a background loop for good, while the rest of the node went on.</summary>
+    /// <summary>The error that has ended a background loop permanently, while the rest of the node went on.</summary>
     public Exception? EndedLoop => _endedLoop;
 
     public NodeRuntime? RuntimeOrNull => _runtime;
@@ -54,7 +54,7 @@ internal sealed class NodeContext : INodeContext
 
     public ClusterView View => Views.Current;
 
-    public Feed<ClusterView> Views { get; } = new(ClusterView.Empty);
+    public ObservableValue<ClusterView> Views { get; } = new(ClusterView.Empty);
 
     public required bool SpreadsMetadata { get; init; }
 
@@ -95,9 +95,9 @@ internal sealed class NodeContext : INodeContext
     {
         var identity = runtime.Identity;
         _runtime = runtime;
-        if (GuardedTime.IsSystem(TimeProvider))
+        if (GuardedTimeProvider.IsSystem(TimeProvider))
         {
-            Workers.Failed += OnStepFailed;
+            DedicatedThreadPool.Failed += OnStepFailed;
         }
 
         var local = new ClusterMember
@@ -127,7 +127,7 @@ internal sealed class NodeContext : INodeContext
 
         if (state == GossipNodeState.Stopped)
         {
-            Workers.Failed -= OnStepFailed;
+            DedicatedThreadPool.Failed -= OnStepFailed;
             Views.Complete();
             ClientDirectory.Close();
             Hooks.Complete();

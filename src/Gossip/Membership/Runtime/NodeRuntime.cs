@@ -24,7 +24,8 @@ internal sealed class NodeRuntime : IAsyncDisposable
     private Task _seedLoop = Task.CompletedTask;
     private bool _hasFailed;
 
-    public NodeRuntime(RuntimeSetup setup, Feed<ClusterView> views, ClientDirectory clients, TimeProvider time, BackgroundGuard guard, ILogger logger)
+    public NodeRuntime(
+        RuntimeSetup setup, ObservableValue<ClusterView> views, ClientDirectory clients, TimeProvider time, BackgroundExceptionHandler guard, ILogger logger)
     {
         _clients = clients;
         Services = [clients];
@@ -36,7 +37,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
         _logger = logger;
         Stopped = _stop.Token;
         _report = new RuntimeReport(_joins, Identity, setup.Engine.MaxMembers, time, logger);
-        var inquiry = new ClusterInquiry(setup.Transport, setup.Keys, setup.Names, () => Identity.Instance, _report.OnOtherCluster, OnOtherNames);
+        var inquiry = new KeyMismatchProbe(setup.Transport, setup.Keys, setup.Names, () => Identity.Instance, _report.OnOtherCluster, OnOtherNames);
         var scope = new SealScope(setup.Names.ClusterName, setup.Names.ServiceId);
         _transport = new SealedTransport(setup.Transport, setup.Keys, scope, SealCapacity.For(setup.Engine.MaxMembers), _report, time) { Inquiry = inquiry };
         Pump = new Pump(_transport, _setup.Engine, time)
@@ -63,12 +64,12 @@ internal sealed class NodeRuntime : IAsyncDisposable
             WarnsOnlyAfterGrace = setup.WarnsOfSeedsOnlyAfterGrace,
         };
         Entry = new ClusterJoiner(Pump, Joiner, Seeds, setup.Engine.Timing.JoinTimeout, time, logger);
-        Generations = new Generations(_setup, Identity, Pump, time, logger);
+        Generations = new EngineRestarter(_setup, Identity, Pump, time, logger);
     }
 
     public NodeIdentity Identity { get; }
 
-    public BackgroundGuard Guard { get; }
+    public BackgroundExceptionHandler Guard { get; }
 
     public Pump Pump { get; }
 
@@ -78,7 +79,7 @@ internal sealed class NodeRuntime : IAsyncDisposable
 
     public ClusterJoiner Entry { get; }
 
-    public Generations Generations { get; }
+    public EngineRestarter Generations { get; }
 
     /// <summary>Null for a node that cannot vote. Such a node waits alone while another process has its id.</summary>
     public ClaimDriver? Claim { get; private set; }
@@ -86,14 +87,14 @@ internal sealed class NodeRuntime : IAsyncDisposable
     /// <summary>The latest names that <see cref="RuntimeCallbacks.OtherNamesSeen"/> has got, or null.</summary>
     public ClusterNames? OtherNames { get; private set; }
 
-    public Feed<ClusterView> Views { get; }
+    public ObservableValue<ClusterView> Views { get; }
 
     /// <summary>The features. They get events in this order. Those that are disposable end in the opposite order, while the network is still open.</summary>
     public ImmutableArray<INodeService> Services { get; private set; }
 
     public ITransport Transport => _transport;
 
-    public CompleteSeeds? AllNodes => _setup.AllNodes;
+    public CompleteSeedLookup? AllNodes => _setup.AllNodes;
 
     public SocketTransport Sockets => _setup.Sockets;
 

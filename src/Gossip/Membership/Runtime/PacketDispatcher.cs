@@ -9,7 +9,7 @@ namespace Gossip.Runtime;
 /// membership protocol, wait in the queue of the <see cref="Pump"/>.
 /// </summary>
 internal sealed class PacketDispatcher(
-    Pump pump, ITransport transport, NodeIdentity identity, Feed<ClusterView> views, RuntimeReport report, IReadOnlyList<INodeService> services)
+    Pump pump, ITransport transport, NodeIdentity identity, ObservableValue<ClusterView> views, RuntimeReport report, IReadOnlyList<INodeService> services)
     : ITransportSink
 {
     private readonly ConnectionPings _pings = new(pump.Links, identity, views);
@@ -58,13 +58,13 @@ internal sealed class PacketDispatcher(
 
             return pump.OnFrameAsync(connection, packet, cancellationToken);
         }
-        else if (header.Kind == PacketKind.Lifeline)
+        else if (header.Kind == PacketKind.Liveness)
         {
             Dispatch(header, packet.Span, connection); // the connection is not registered, so no other traffic uses it
         }
         else if (header.Kind == PacketKind.PaxosBypass)
         {
-            Dispatch(header with { Kind = PacketKind.Agreement }, packet.Span, connection); // nor is this one
+            Dispatch(header with { Kind = PacketKind.Paxos }, packet.Span, connection); // nor is this one
         }
         else
         {
@@ -136,7 +136,7 @@ internal sealed class PacketDispatcher(
     public void OnAcceptFailed(Exception error) => report.OnAcceptFailed(transport.LocalEndpoint, error);
 
     private static bool IsForPump(PacketKind kind) =>
-        kind is not (PacketKind.Data or PacketKind.Agreement or PacketKind.PaxosBypass or PacketKind.Stream or PacketKind.Lifeline);
+        kind is not (PacketKind.Data or PacketKind.Paxos or PacketKind.PaxosBypass or PacketKind.Stream or PacketKind.Liveness);
 
     private bool MayBeClient(in PacketHeader header, ITransportConnection connection) =>
         connection.Peer.IsNone && IsReadable(header) && views.Current.Find(header.Sender.Id) is null;

@@ -32,7 +32,7 @@ internal sealed record RuntimeSetup(
     RuntimeCallbacks Callbacks)
 {
     /// <summary>The seeds, if they list all nodes.</summary>
-    public CompleteSeeds? AllNodes { get; init; }
+    public CompleteSeedLookup? AllNodes { get; init; }
 
     /// <inheritdoc cref="SeedRetry.WarnsOnlyAfterGrace"/>
     public bool WarnsOfSeedsOnlyAfterGrace { get; init; }

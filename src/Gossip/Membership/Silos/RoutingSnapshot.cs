@@ -13,15 +13,15 @@ internal sealed class RoutingSnapshot
     {
         View = view;
         ByGossip = this;
-        Unfound = [];
+        Undiscovered = [];
     }
 
-    public RoutingSnapshot(ClusterView view, RoutingSnapshot byGossip, Dictionary<NodeId, RoutingState> silos, ImmutableArray<UndiscoveredSilo> unfound)
+    public RoutingSnapshot(ClusterView view, RoutingSnapshot byGossip, Dictionary<NodeId, RoutingState> silos, ImmutableArray<UndiscoveredSilo> undiscovered)
     {
         View = view;
         ByGossip = byGossip;
         MembersStandForSilos = byGossip.MembersStandForSilos;
-        Unfound = unfound;
+        Undiscovered = undiscovered;
         _silos = silos;
     }
 
@@ -32,7 +32,7 @@ internal sealed class RoutingSnapshot
     public RoutingSnapshot ByGossip { get; }
 
     /// <summary>The active silos without a known node, ordered by id. Each may have any tag, so no send to a group succeeds.</summary>
-    public ImmutableArray<UndiscoveredSilo> Unfound { get; }
+    public ImmutableArray<UndiscoveredSilo> Undiscovered { get; }
 
     public bool HasSilos => _silos is not null;
 
@@ -50,9 +50,9 @@ internal sealed class RoutingSnapshot
 
     public RoutingState StateOf(NodeInstance node) => View.Find(node.Id) is { } member && member.Instance == node ? StateOf(member) : default;
 
-    public UndiscoveredSilo? FindUnfound(NodeId id)
+    public UndiscoveredSilo? FindUndiscovered(NodeId id)
     {
-        foreach (var silo in Unfound)
+        foreach (var silo in Undiscovered)
         {
             if (silo.Instance.Id == id)
             {

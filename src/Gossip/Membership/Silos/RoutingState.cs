@@ -1,7 +1,7 @@
 namespace Gossip.Silos;
 
 /// <summary>The order in which members are chosen for a message to any one of them.</summary>
-internal enum Preference
+internal enum RoutingPreference
 {
     Ready,
 
@@ -44,23 +44,23 @@ internal readonly struct RoutingState(SiloState? state, bool isCordoned)
     public bool IsGone => state == SiloState.Gone;
 
     /// <summary>Gets the preference for a present member with this routing state.</summary>
-    public Preference PreferenceFor(ClusterMember member)
+    public RoutingPreference PreferenceFor(ClusterMember member)
     {
         if (state is SiloState.Stopping or SiloState.Gone)
         {
-            return Preference.Ending;
+            return RoutingPreference.Ending;
         }
 
         if (member.State != MemberState.Alive || member.IsSuspected)
         {
-            return Preference.Doubtful;
+            return RoutingPreference.Doubtful;
         }
 
         if (SiloMetadata.IsPaused(member))
         {
-            return Preference.Paused;
+            return RoutingPreference.Paused;
         }
 
-        return isCordoned ? Preference.Cordoned : Preference.Ready;
+        return isCordoned ? RoutingPreference.Cordoned : RoutingPreference.Ready;
     }
 }

@@ -128,9 +128,9 @@ internal sealed class SiloDirectory(INodeContext node)
         Dictionary<NodeId, RoutingState> silos = [];
         foreach (var member in members)
         {
-            if (SiloSignals.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
+            if (SiloStateAnnouncer.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
             {
-                var state = SiloRule.Decide(announced, FindInOrleans(member));
+                var state = SiloStateRule.Decide(announced, FindInOrleans(member));
                 silos[member.Id] = new RoutingState(state, SiloMetadata.IsCordoned(member))
                 {
                     IsSilent = member.State == MemberState.Dead && state == SiloState.Serving,

@@ -17,10 +17,10 @@ internal sealed class SiloNodeCache
         ClusterView view, IReadOnlyDictionary<string, MessageHostState> membership, DateTimeOffset now)
     {
         var forgotten = RecordAndFindForgotten(view, membership, now);
-        var unfound = membership.Where(row => row.Value == MessageHostState.Active && !_byAddress.ContainsKey(row.Key))
+        var undiscovered = membership.Where(row => row.Value == MessageHostState.Active && !_byAddress.ContainsKey(row.Key))
             .Select(static row => new UndiscoveredSilo(row.Key, IsActive: true))
             .OrderBy(static silo => silo.Instance.Id);
-        return (Merge(view, forgotten), [.. unfound]);
+        return (Merge(view, forgotten), [.. undiscovered]);
     }
 
     /// <summary>Whether the view has forgotten a present silo, of which only the next copy of Orleans' membership can say whether it lives.</summary>

@@ -1,6 +1,8 @@
 namespace Gossip.Silos;
 
-/// <summary>Whether a silo serves the application's messages. <see cref="SiloRule"/> decides it, and <see cref="RoutingState"/> says what follows.</summary>
+/// <summary>
+/// Whether a silo serves the application's messages. <see cref="SiloStateRule"/> decides it, and <see cref="RoutingState"/> says what follows.
+/// </summary>
 internal enum SiloState : byte
 {
     /// <summary>The silo keeps messages for later.</summary>

@@ -21,7 +21,7 @@ internal sealed class EngineContext
         Awareness = new Awareness(options.Timing.AwarenessMax);
         Packets = new PacketComposer(this);
         Rumours = new Disseminator(this);
-        Guard = new TableGuard(this);
+        Guard = new ClusterMergeGuard(this);
     }
 
     public EngineOptions Options { get; }
@@ -40,7 +40,7 @@ internal sealed class EngineContext
 
     public Disseminator Rumours { get; }
 
-    public TableGuard Guard { get; }
+    public ClusterMergeGuard Guard { get; }
 
     public Member Self => Table.Local;
 

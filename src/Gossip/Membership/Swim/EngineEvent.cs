@@ -103,7 +103,7 @@ internal readonly record struct EngineEvent(EngineEventKind Kind)
     /// <summary>The names of the other node, if a join was refused because they differ.</summary>
     public ClusterNames? OtherNames { get; init; }
 
-    public RivalTable Rival { get; init; }
+    public ConflictingTable Rival { get; init; }
 
     public long Token { get; init; }
 

@@ -22,7 +22,7 @@ internal sealed record EngineOptions
 
     public MemberTraits Traits { get; init; }
 
-    /// <summary>Whether the node uses the cluster without being a member. See <see cref="ClientContact"/>.</summary>
+    /// <summary>Whether the node uses the cluster without being a member. See <see cref="ClientViewPoller"/>.</summary>
     public bool IsClient => (Traits & MemberTraits.Client) != MemberTraits.None;
 
     /// <summary>The protocol versions that the node names at a join. Tests set those of a later release.</summary>

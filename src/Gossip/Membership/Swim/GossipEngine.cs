@@ -23,7 +23,7 @@ internal sealed class GossipEngine
     private readonly Broadcasts _broadcasts;
     private readonly BroadcastWindow _window;
     private readonly BroadcastRepair _repair;
-    private readonly ClientContact _contact;
+    private readonly ClientViewPoller _contact;
     private readonly TableAnnouncer _announcer;
     private readonly PacketHandler _packets;
     private readonly IEnginePart[] _parts; // in the order of their ticks
@@ -36,7 +36,7 @@ internal sealed class GossipEngine
         var schedule = new ProbeSchedule(_context);
         _rules = new MembershipRules(_context, schedule);
         _paths = new DatagramPaths(_context, _rules, CatchUpWith);
-        Verdicts = new Verdicts(_context);
+        Verdicts = new MemberVerdictTracker(_context);
         _detector = new FailureDetector(_context, _rules, schedule, _paths, Verdicts);
         _antiEntropy = new AntiEntropy(_context);
         var metadata = new MetadataExchange(_context, _antiEntropy);
@@ -48,12 +48,12 @@ internal sealed class GossipEngine
         var compatibility = new JoinCompatibility(_context);
         _join = new JoinRequester(_context, compatibility, _rules, _detector, OnAdmitted);
         var responder = new JoinResponder(_context, compatibility, _detector, _join);
-        var former = new FormerMembers(_context, _join);
+        var former = new RemovedMemberAddresses(_context, _join);
         _reconnector = new Reconnector(_context, _detector, former);
         _reaper = new Reaper(_context, former);
         _leave = new LeaveProtocol(_context);
         _broadcasts = new Broadcasts(_context, _window, _repair, broadcastTiming);
-        _contact = new ClientContact(_context, _antiEntropy);
+        _contact = new ClientViewPoller(_context, _antiEntropy);
         _announcer = new TableAnnouncer(_context, _join, _detector, _localMetadata);
         _packets = new PacketHandler(
             _context, _rules, _detector, _paths, _antiEntropy, metadata, _join, responder, _leave, _introduction, _broadcasts, _repair, _contact, _announcer);
@@ -72,7 +72,7 @@ internal sealed class GossipEngine
 
     public MemberTable Table => _context.Table;
 
-    public Verdicts Verdicts { get; }
+    public MemberVerdictTracker Verdicts { get; }
 
     public int AwarenessScore => _context.Awareness.Score;
 
@@ -225,24 +225,27 @@ internal sealed class GossipEngine
         Verdicts.OnRefused(endpoint, isConnected);
     }
 
-    /// <summary>Handles an answer on a member's lifeline. Checks the datagram path, which <see cref="Verdicts.OnLifelineClosed"/> relies on.</summary>
-    public void OnLifelineAnswered(in Moment now, NodeInstance instance)
+    /// <summary>
+    /// Handles an answer on a member's liveness connection. Checks the datagram path, which <see cref="MemberVerdictTracker.OnLivenessConnectionClosed"/>
+    /// relies on.
+    /// </summary>
+    public void OnLivenessConnectionAnswered(in Moment now, NodeInstance instance)
     {
         _context.Now = now;
         if (Table.FindInstance(instance) is { } member)
         {
-            Verdicts.OnLifelineAnswered(member);
+            Verdicts.OnLivenessConnectionAnswered(member);
             _paths.Check(member);
         }
     }
 
-    /// <summary>Handles a lifeline that the member's host has closed, and probes the member at once.</summary>
-    public void OnLifelineClosed(in Moment now, NodeInstance instance, bool isDirect)
+    /// <summary>Handles a liveness connection that the member's host has closed, and probes the member at once.</summary>
+    public void OnLivenessConnectionClosed(in Moment now, NodeInstance instance, bool isDirect)
     {
         _context.Now = now;
         if (Table.FindInstance(instance) is { } member)
         {
-            Verdicts.OnLifelineClosed(member, isDirect);
+            Verdicts.OnLivenessConnectionClosed(member, isDirect);
             TryProbe(now, member.Endpoint);
         }
     }
@@ -276,14 +279,14 @@ internal sealed class GossipEngine
         _join.Join(endpoint, token);
     }
 
-    /// <inheritdoc cref="TableGuard.AllowMerge"/>
+    /// <inheritdoc cref="ClusterMergeGuard.AllowMerge"/>
     public void AllowMerge(in Moment now)
     {
         _context.Now = now;
         _context.Guard.AllowMerge();
     }
 
-    public void SetTable(in Moment now, OwnTable? table)
+    public void SetTable(in Moment now, LocalTableInfo? table)
     {
         _context.Now = now;
         _announcer.SetTable(table);

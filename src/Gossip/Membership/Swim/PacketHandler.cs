@@ -19,7 +19,7 @@ internal sealed class PacketHandler(
     JoinCompletion introduction,
     Broadcasts broadcasts,
     BroadcastRepair repair,
-    ClientContact contact,
+    ClientViewPoller contact,
     TableAnnouncer announcer)
 {
     private int _seenSyncKinds;
@@ -111,7 +111,7 @@ internal sealed class PacketHandler(
         }
     }
 
-    /// <summary>Whether a packet from outside the view, which names a table, is handled like any other. See <see cref="TableGuard"/>.</summary>
+    /// <summary>Whether a packet from outside the view, which names a table, is handled like any other. See <see cref="ClusterMergeGuard"/>.</summary>
     private bool Admit(TableIdTag mark, in NonMemberPacket packet, in PacketHeader header, in PacketSource source, Member? sender, ReadOnlySpan<byte> body)
     {
         if (context.Guard.IsForeign(mark))
@@ -321,10 +321,10 @@ internal sealed class PacketHandler(
         }
 
         contact.OnPing(from.Id);
-        var isClientPing = ClientContact.IsPoll(ping) || ping.Features != NodeFeatures.None;
+        var isClientPing = ClientViewPoller.IsPoll(ping) || ping.Features != NodeFeatures.None;
         if (sender is null && source.IsStream && isClientPing)
         {
-            var kind = ClientContact.IsPoll(ping) ? EngineEventKind.ClientPolled : EngineEventKind.ClientSeen;
+            var kind = ClientViewPoller.IsPoll(ping) ? EngineEventKind.ClientPolled : EngineEventKind.ClientSeen;
             context.Outbox.Events.Add(new EngineEvent(kind) { Subject = from });
         }
 
@@ -354,7 +354,7 @@ internal sealed class PacketHandler(
             writer.Rollback(answerEnd); // two statements with long web addresses may not fit, so the second is left for a later reply
         }
 
-        if (ClientContact.IsPoll(ping) && ping.Target == self.Instance)
+        if (ClientViewPoller.IsPoll(ping) && ping.Target == self.Instance)
         {
             rules.WriteSuspicions(ref writer);
         }

@@ -136,7 +136,7 @@ internal sealed class SeedSources(IEnumerable<ISeedProvider> providers, TimeProv
         var malformedCount = 0;
         foreach (var (index, seed) in answer.Index())
         {
-            if (GossipAddressParser.TryParse(seed, AddressUse.Dial, out var address, out var problem))
+            if (GossipAddressParser.TryParse(seed, AddressPurpose.Dial, out var address, out var problem))
             {
                 seeds.TryAdd(address.ToString(), seed!.Trim());
                 continue;

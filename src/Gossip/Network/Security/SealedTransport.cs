@@ -44,7 +44,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
     public DatagramTargets? Targets { get; set; }
 
     /// <summary>Explains refused joins. The transport disposes it.</summary>
-    public ClusterInquiry? Inquiry { get; init; }
+    public KeyMismatchProbe? Inquiry { get; init; }
 
     /// <summary>The number of replay windows for frames.</summary>
     public int WindowCount => _streamOpener.WindowCount;
@@ -249,7 +249,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
             return; // refusals come from this layer, not from the layers above
         }
 
-        if (header.ClusterHash == ClusterInquiry.ClusterHash)
+        if (header.ClusterHash == KeyMismatchProbe.ClusterHash)
         {
             Inquiry?.OnLost(to);
             return;
@@ -334,7 +334,7 @@ internal sealed class SealedTransport : ITransport, ITransportSink, IFrameSeal
         {
             CloseUnauthenticated(connection); // a bogus refusal: this node has sent nothing here that the peer could refuse
         }
-        else if (header.ClusterHash == ClusterInquiry.ClusterHash)
+        else if (header.ClusterHash == KeyMismatchProbe.ClusterHash)
         {
             CloseUnauthenticated(connection); // first, so that the next join does not use a connection that the peer is closing
             Inquiry?.OnRefused(connection.Peer);

@@ -73,7 +73,7 @@ internal sealed class ApplicationLink(Stream stream, NodeEndpoint remote) : IByt
 /// <param name="tls">Establishes TLS on the application's streams, or null.</param>
 internal sealed class ApplicationDialer(IGossipDialer dialer, LinkDialer fallback, TlsLinks? tls = null)
 {
-    public ILinkOpening Dial(NodeEndpoint peer) => new LinkDial(peer, OpenAsync);
+    public ILinkOpening Dial(NodeEndpoint peer) => new LazyLink(peer, OpenAsync);
 
     private async ValueTask<IByteLink> OpenAsync(NodeEndpoint peer, CancellationToken cancellationToken)
     {

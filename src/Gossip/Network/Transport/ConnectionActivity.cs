@@ -17,12 +17,12 @@ internal sealed class ConnectionActivity(TimeProvider time)
     /// <summary>The longest gap in a frame that still counts as arriving. It allows for two retransmissions by TCP, after 200 and 400 ms.</summary>
     private static readonly TimeSpan MaxReceiveGap = TimeSpan.FromMilliseconds(750);
 
-    private SharedInstant _openedAt = new(Instant.Never);
-    private SharedInstant _lastActivityAt = new(Instant.Never);
-    private SharedInstant _partReceivedAt = new(Instant.Never); // Never between frames
-    private SharedInstant _writingSince = new(Instant.Never);
-    private SharedInstant _shutDownAt = new(Instant.Never);
-    private SharedInstant _largeWriteAt = new(Instant.Never);
+    private AtomicInstant _openedAt = new(Instant.Never);
+    private AtomicInstant _lastActivityAt = new(Instant.Never);
+    private AtomicInstant _partReceivedAt = new(Instant.Never); // Never between frames
+    private AtomicInstant _writingSince = new(Instant.Never);
+    private AtomicInstant _shutDownAt = new(Instant.Never);
+    private AtomicInstant _largeWriteAt = new(Instant.Never);
 
     public bool IsFrameArriving => _partReceivedAt.Value != Instant.Never && !HasExpired(_partReceivedAt.Value, MaxReceiveGap);
 

@@ -17,14 +17,14 @@ internal sealed class ConnectionReader(StreamConnection connection, ConnectionAc
     public bool IsReceiving => IsHandlingFrame || activity.IsFrameArriving || IsKnownPeerWaiting;
 
     /// <summary>The sink closes a connection whose frame is malformed, or not encrypted with a key of this node.</summary>
-    public bool IsStranger => connection.IsAccepted && !HasReceivedFrame;
+    public bool IsUnauthenticated => connection.IsAccepted && !HasReceivedFrame;
 
-    private bool IsKnownPeerWaiting => _room.IsWaiting && !IsStranger;
+    private bool IsKnownPeerWaiting => _room.IsWaiting && !IsUnauthenticated;
 
-    /// <summary>Whether the connection has long made no use of room that others need, or is a stranger's that has long waited for room.</summary>
+    /// <summary>Whether the connection has long made no use of room that others need, or is an unauthenticated peer's that has long waited for room.</summary>
     public bool HasStalledWithoutRoom()
     {
-        var isContending = _room.IsInTheWay || (_room.IsWaiting && IsStranger);
+        var isContending = _room.IsInTheWay || (_room.IsWaiting && IsUnauthenticated);
         return isContending && activity.LacksProgressFor(table.Options.FirstFrameTimeout);
     }
 
@@ -37,9 +37,9 @@ internal sealed class ConnectionReader(StreamConnection connection, ConnectionAc
             var hasEndedFrame = false;
             while (true)
             {
-                if (!_room.TryReserve(decoder, hasEndedFrame, IsStranger))
+                if (!_room.TryReserve(decoder, hasEndedFrame, IsUnauthenticated))
                 {
-                    await _room.WaitAsync(decoder, IsStranger, cancellationToken).ConfigureAwait(false);
+                    await _room.WaitAsync(decoder, IsUnauthenticated, cancellationToken).ConfigureAwait(false);
                     activity.OnReceived(isWithinFrame: true);
                 }
 

@@ -74,13 +74,13 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
 
             foreach (var (other, _) in _running)
             {
-                if (other.Use == ConnectionUse.Bypass && other.IsOpen && other.Dialled == peer)
+                if (other.Use == ConnectionPurpose.Bypass && other.IsOpen && other.Dialled == peer)
                 {
                     return other;
                 }
             }
 
-            return DialApart(peer, ConnectionUse.Bypass);
+            return DialApart(peer, ConnectionPurpose.Bypass);
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         lock (_gate)
         {
-            return _closed ? null : DialApart(peer, ConnectionUse.Private);
+            return _closed ? null : DialApart(peer, ConnectionPurpose.Private);
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         lock (_gate)
         {
-            return _closed ? null : DialApart(peer, ConnectionUse.Trial);
+            return _closed ? null : DialApart(peer, ConnectionPurpose.Trial);
         }
     }
 
@@ -186,7 +186,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         lock (_gate)
         {
-            if (connection.Use == ConnectionUse.Trial)
+            if (connection.Use == ConnectionPurpose.Trial)
             {
                 return;
             }
@@ -220,7 +220,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            if (connection.LeadsTo(peer) && connection.Use != ConnectionUse.Private && !keep(connection))
+            if (connection.LeadsTo(peer) && connection.Use != ConnectionPurpose.Private && !keep(connection))
             {
                 connection.Close(reason);
             }
@@ -266,7 +266,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
     {
         foreach (var connection in Snapshot())
         {
-            connection.CheckTimeouts(connection.Use is ConnectionUse.Bypass or ConnectionUse.Trial || IsRedundant(connection));
+            connection.CheckTimeouts(connection.Use is ConnectionPurpose.Bypass or ConnectionPurpose.Trial || IsRedundant(connection));
         }
     }
 
@@ -296,10 +296,10 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
-    private StreamConnection DialApart(in NodeEndpoint peer, ConnectionUse use)
+    private StreamConnection DialApart(in NodeEndpoint peer, ConnectionPurpose use)
     {
         var opening = options.Dialer(peer);
-        if (use is ConnectionUse.Private or ConnectionUse.Bypass)
+        if (use is ConnectionPurpose.Private or ConnectionPurpose.Bypass)
         {
             opening.Mark(); // the small segments also let a bypass cross a path that drops full packets
         }
@@ -342,7 +342,7 @@ internal sealed class ConnectionTable(ITransportSink sink, TransportOptions opti
         }
     }
 
-    private static bool IsSelectable(StreamConnection connection) => connection is { IsOpen: true, IsReplaced: false, Use: ConnectionUse.Shared };
+    private static bool IsSelectable(StreamConnection connection) => connection is { IsOpen: true, IsReplaced: false, Use: ConnectionPurpose.Shared };
 
     private bool IsSelectedFor(StreamConnection connection, in NodeEndpoint peer) =>
         _selected.TryGetValue(peer, out var selected) && selected == connection;

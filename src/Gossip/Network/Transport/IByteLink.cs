@@ -27,7 +27,7 @@ internal interface IByteLink : IDisposable
     /// <summary>The port of this side's TCP socket, or 0 if the link has no socket of its own.</summary>
     int LocalPort => 0;
 
-    /// <summary>Whether the link has arrived with the <see cref="SegmentMark"/>.</summary>
+    /// <summary>Whether the link has arrived with the <see cref="MssMarker"/>.</summary>
     bool IsMarked => false;
 
     /// <summary>Whether bytes may become readable only in large segments. On a slow network, seconds without a byte are then normal.</summary>
@@ -49,7 +49,7 @@ internal interface IByteLink : IDisposable
 /// </summary>
 internal interface ILinkOpening : IDisposable
 {
-    /// <summary>Asks for the <see cref="SegmentMark"/>. Call it before <see cref="OpenAsync"/>.</summary>
+    /// <summary>Asks for the <see cref="MssMarker"/>. Call it before <see cref="OpenAsync"/>.</summary>
     void Mark()
     {
         // Optional: only a dial with a socket of its own can set the mark.
@@ -60,7 +60,7 @@ internal interface ILinkOpening : IDisposable
 }
 
 /// <summary>A link that is already established, for example by a web server.</summary>
-internal sealed class ReadyLink(IByteLink link) : ILinkOpening
+internal sealed class EstablishedLink(IByteLink link) : ILinkOpening
 {
     public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => ValueTask.FromResult(link);
 
@@ -68,7 +68,7 @@ internal sealed class ReadyLink(IByteLink link) : ILinkOpening
 }
 
 /// <summary>A link that is dialled only when it is opened.</summary>
-internal sealed class LinkDial(NodeEndpoint peer, Func<NodeEndpoint, CancellationToken, ValueTask<IByteLink>> open) : ILinkOpening
+internal sealed class LazyLink(NodeEndpoint peer, Func<NodeEndpoint, CancellationToken, ValueTask<IByteLink>> open) : ILinkOpening
 {
     public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => open(peer, cancellationToken);
 

@@ -203,7 +203,7 @@ internal interface ITransport : IAsyncDisposable
 
     /// <summary>
     /// Dials a connection that only the caller uses. It has no <see cref="ITransportConnection.Peer"/>, and outlasts <see cref="Disconnect"/>. Neither a
-    /// failed dial nor lost frames are reported. It has the <see cref="SegmentMark"/> if possible. Returns null if the transport has stopped, or has no such
+    /// failed dial nor lost frames are reported. It has the <see cref="MssMarker"/> if possible. Returns null if the transport has stopped, or has no such
     /// connections.
     /// </summary>
     ITransportConnection? DialPrivate(in NodeEndpoint peer) => null;

@@ -29,7 +29,7 @@ internal sealed class LinkRouter(LinkDialer socketDialer, LinkDialer webDialer, 
             return socketDialer(peer);
         }
 
-        return peer.HasSocket ? new LinkDial(peer, OpenAsync) : webDialer(peer);
+        return peer.HasSocket ? new LazyLink(peer, OpenAsync) : webDialer(peer);
     }
 
     private bool IsBlocked(in NodeEndpoint peer) =>

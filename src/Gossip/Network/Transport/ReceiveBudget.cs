@@ -5,8 +5,8 @@ namespace Gossip.Transport;
 /// waits for that. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A stranger, which has yet to deliver an accepted frame, must not make a peer wait, so all strangers share half of the limit. Slow uploads must not hold
-/// up ordinary writes and the lease renewals behind them, so an eighth is kept for a peer's modest frames, which also pass the queue.
+/// An unauthenticated peer, which has yet to deliver an accepted frame, must not make a peer wait, so all unauthenticated peers share half of the limit. Slow
+/// uploads must not hold up ordinary writes and the lease renewals behind them, so an eighth is kept for a peer's modest frames, which also pass the queue.
 /// </remarks>
 internal sealed class ReceiveBudget(int limit)
 {
@@ -26,11 +26,11 @@ internal sealed class ReceiveBudget(int limit)
     public bool HasWaiting => _hasWaiting;
 
     /// <summary>Changes a reservation, unless it grows and there is no room, or others wait for that room.</summary>
-    public bool TryResize(Reservation reservation, int bytes, bool isStranger)
+    public bool TryResize(Reservation reservation, int bytes, bool isUnauthenticated)
     {
         lock (_gate)
         {
-            var request = new Request(reservation, bytes, isStranger, Granted: null);
+            var request = new Request(reservation, bytes, isUnauthenticated, Granted: null);
             var isNext = request.IsModest || !_waiting.Exists(IsWithinShare);
             var mayGrow = isNext && IsWithinShare(request) && IsWithinLimit(request);
             if (bytes > reservation.Bytes && !mayGrow)
@@ -45,12 +45,12 @@ internal sealed class ReceiveBudget(int limit)
     }
 
     /// <summary>Enlarges a reservation. The task completes when there is room.</summary>
-    public Task GrowAsync(Reservation reservation, int bytes, bool isStranger)
+    public Task GrowAsync(Reservation reservation, int bytes, bool isUnauthenticated)
     {
         lock (_gate)
         {
             var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            var request = new Request(reservation, bytes, isStranger, granted);
+            var request = new Request(reservation, bytes, isUnauthenticated, granted);
             _waiting.Insert(request.IsModest ? _waiting.TakeWhile(static other => other.IsModest).Count() : _waiting.Count, request);
             GrantInOrder();
             return granted.Task;
@@ -63,7 +63,7 @@ internal sealed class ReceiveBudget(int limit)
         lock (_gate)
         {
             _waiting.RemoveAll(request => request.Reservation == reservation);
-            Apply(new Request(reservation, Bytes: 0, IsStranger: false, Granted: null));
+            Apply(new Request(reservation, Bytes: 0, IsUnauthenticated: false, Granted: null));
             GrantInOrder();
         }
     }
@@ -71,7 +71,7 @@ internal sealed class ReceiveBudget(int limit)
     private bool IsWithinLimit(Request request) => _used - request.Reservation.Bytes + request.Bytes <= (request.IsModest ? limit : limit - (limit / 8));
 
     private bool IsWithinShare(Request request) =>
-        !request.IsStranger || _usedByStrangers - request.Reservation.BytesAsStranger + request.Bytes <= limit / 2;
+        !request.IsUnauthenticated || _usedByStrangers - request.Reservation.BytesAsStranger + request.Bytes <= limit / 2;
 
     /// <summary>Stops at the first request that lacks room, so that small frames cannot overtake a large one for ever.</summary>
     private void GrantInOrder()
@@ -89,7 +89,7 @@ internal sealed class ReceiveBudget(int limit)
     private void Apply(Request request)
     {
         var reservation = request.Reservation;
-        var asStranger = request.IsStranger ? request.Bytes : 0;
+        var asStranger = request.IsUnauthenticated ? request.Bytes : 0;
         _used += request.Bytes - reservation.Bytes;
         _usedByStrangers += asStranger - reservation.BytesAsStranger;
         reservation.Bytes = request.Bytes;
@@ -104,8 +104,8 @@ internal sealed class ReceiveBudget(int limit)
         public int BytesAsStranger { get; set; }
     }
 
-    private sealed record Request(Reservation Reservation, int Bytes, bool IsStranger, TaskCompletionSource? Granted)
+    private sealed record Request(Reservation Reservation, int Bytes, bool IsUnauthenticated, TaskCompletionSource? Granted)
     {
-        public bool IsModest => !IsStranger && Bytes <= ModestBytes;
+        public bool IsModest => !IsUnauthenticated && Bytes <= ModestBytes;
     }
 }

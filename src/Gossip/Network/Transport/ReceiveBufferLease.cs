@@ -16,33 +16,33 @@ internal sealed class ReceiveBufferLease(ReceiveBudget budget, Scheduler schedul
     /// <summary>Reserves what the decoder's next read needs. Returns false if the connection must wait with <see cref="WaitAsync"/>.</summary>
     /// <param name="decoder">The connection's decoder.</param>
     /// <param name="hasEndedFrame">Whether the last read has completed a frame. Other connections then get their turn.</param>
-    /// <param name="isStranger">Whether the peer has yet to deliver a frame.</param>
-    public bool TryReserve(FrameDecoder decoder, bool hasEndedFrame, bool isStranger)
+    /// <param name="isUnauthenticated">Whether the peer has yet to deliver a frame.</param>
+    public bool TryReserve(FrameDecoder decoder, bool hasEndedFrame, bool isUnauthenticated)
     {
         var mustYield = hasEndedFrame && IsInTheWay;
-        if (!mustYield && TryResize(decoder.WantedCapacity, isStranger))
+        if (!mustYield && TryResize(decoder.WantedCapacity, isUnauthenticated))
         {
             return true;
         }
 
         decoder.Shrink();
-        TryResize(decoder.Capacity, isStranger);
-        return TryResize(decoder.WantedCapacity, isStranger);
+        TryResize(decoder.Capacity, isUnauthenticated);
+        return TryResize(decoder.WantedCapacity, isUnauthenticated);
     }
 
-    public async Task WaitAsync(FrameDecoder decoder, bool isStranger, CancellationToken cancellationToken)
+    public async Task WaitAsync(FrameDecoder decoder, bool isUnauthenticated, CancellationToken cancellationToken)
     {
         _isWaiting = true;
-        var granted = budget.GrowAsync(_reservation, decoder.WantedCapacity, isStranger);
+        var granted = budget.GrowAsync(_reservation, decoder.WantedCapacity, isUnauthenticated);
         await Strand.Current(scheduler).Resume(granted, cancellationToken).ConfigureAwait(false);
         _isWaiting = false;
     }
 
     public void Release() => budget.Release(_reservation);
 
-    private bool TryResize(int capacity, bool isStranger)
+    private bool TryResize(int capacity, bool isUnauthenticated)
     {
         var bytes = capacity > FrameDecoder.InitialSize ? capacity : 0;
-        return bytes == _reservation.Bytes || budget.TryResize(_reservation, bytes, isStranger);
+        return bytes == _reservation.Bytes || budget.TryResize(_reservation, bytes, isUnauthenticated);
     }
 }

@@ -4,7 +4,7 @@ using Gossip.Primitives;
 namespace Gossip.Transport;
 
 /// <summary>A link over a TCP socket.</summary>
-internal sealed class SocketLink(WatchedSocket socket) : IByteLink
+internal sealed class SocketLink(EventLoopSocket socket) : IByteLink
 {
     private bool _hasStartedReading;
 
@@ -60,7 +60,7 @@ internal sealed class SocketLink(WatchedSocket socket) : IByteLink
 /// <summary>An accepted TCP connection.</summary>
 internal sealed class AcceptedSocket(Socket socket) : ILinkOpening
 {
-    public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => ValueTask.FromResult<IByteLink>(new SocketLink(new WatchedSocket(socket)));
+    public ValueTask<IByteLink> OpenAsync(CancellationToken cancellationToken) => ValueTask.FromResult<IByteLink>(new SocketLink(new EventLoopSocket(socket)));
 
     public void Dispose() => socket.Dispose();
 }

@@ -76,7 +76,7 @@ internal sealed class SocketTransport : ITransport
     /// </returns>
     public Task<bool> Accept(IByteLink link, Exception? reason = null, CancellationToken closeToken = default)
     {
-        var opening = new ReadyLink(link);
+        var opening = new EstablishedLink(link);
         if (_table is { } table)
         {
             return table.Accept(opening, reason, closeToken);
@@ -208,7 +208,7 @@ internal sealed class SocketTransport : ITransport
     private ILinkOpening OpeningOf(Socket socket)
     {
         var opening = _options.AcceptedLinkFactory(socket);
-        return _options.Users is { } users ? new UserCheck(socket, opening, users, _options.Scheduler) : opening;
+        return _options.Users is { } users ? new PeerUserVerifier(socket, opening, users, _options.Scheduler) : opening;
     }
 
     private async Task AcceptAsync(Socket listener)
@@ -218,7 +218,7 @@ internal sealed class SocketTransport : ITransport
         {
             try
             {
-                var socket = await WatchedSocket.AcceptAsync(listener, _stop.Token).ConfigureAwait(false);
+                var socket = await EventLoopSocket.AcceptAsync(listener, _stop.Token).ConfigureAwait(false);
                 if (IsAdmitted(socket))
                 {
                     _ = Table.Accept(OpeningOf(socket));

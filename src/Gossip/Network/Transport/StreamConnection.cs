@@ -74,7 +74,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
 
     public bool IsStalled => !_receivesWholeSegments && Watch.IsStalled;
 
-    public ConnectionUse Use { get; init; }
+    public ConnectionPurpose Use { get; init; }
 
     /// <summary>Whether the connection accepts frames. Guarded by the lock of the table.</summary>
     public bool IsOpen { get; set; } = true;
@@ -178,7 +178,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
             _counters.Oversize.Add();
             Close(new ReceiveBudgetException(table.Budget.Limit));
         }
-        else if (reader.IsStranger && _activity.IsOpenFor(_options.FirstFrameTimeout))
+        else if (reader.IsUnauthenticated && _activity.IsOpenFor(_options.FirstFrameTimeout))
         {
             Close(new TimeoutException($"The peer sent no complete frame within {_options.FirstFrameTimeout} after it connected."));
         }
@@ -308,7 +308,7 @@ internal sealed class StreamConnection(long id, in NodeEndpoint dialled, ILinkOp
     {
         var error = _error ?? new ConnectionClosedException();
         var frames = _queue.TakeUnsent().Span;
-        while (!frames.IsEmpty && Use == ConnectionUse.Shared && !IsReplaced)
+        while (!frames.IsEmpty && Use == ConnectionPurpose.Shared && !IsReplaced)
         {
             _counters.FramesUndeliverable.Add();
             _sink.OnFrameUndeliverable(Peer, FrameFormat.TakeFirst(ref frames), error);

@@ -22,10 +22,10 @@ internal sealed record TransportOptions
     public Predicate<NodeEndpoint>? Admits { get; init; }
 
     /// <summary>Refuses the datagrams and the accepted connections of other users, or null.</summary>
-    public UserGate? Users { get; init; }
+    public LocalUserFilter? Users { get; init; }
 
     /// <summary>Dials peers. Default: TCP.</summary>
-    public LinkDialer Dialer { get; init; } = SocketDial.Plain;
+    public LinkDialer Dialer { get; init; } = LazySocketLink.Plain;
 
     /// <summary>Establishes accepted connections. Default: TCP.</summary>
     public Func<Socket, ILinkOpening> AcceptedLinkFactory { get; init; } = static socket => new AcceptedSocket(socket);

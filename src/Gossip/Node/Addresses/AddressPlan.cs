@@ -39,9 +39,9 @@ internal sealed class AddressPlan(
 
     /// <summary>Opens the sockets.</summary>
     public static async Task<AddressPlan> OpenAsync(
-        GossipOptions options, SeedResolver seedResolver, NetworkGate gate, TlsLinks? tls, TimeProvider time, CancellationToken cancellationToken)
+        GossipOptions options, SeedResolver seedResolver, SourceAddressFilter gate, TlsLinks? tls, TimeProvider time, CancellationToken cancellationToken)
     {
-        var hosts = seedResolver.OwnHostLookup is { } lookup ? new WebHosts(lookup, Dns.GetHostAddressesAsync, time) : null;
+        var hosts = seedResolver.OwnHostLookup is { } lookup ? new UrlHostResolver(lookup, Dns.GetHostAddressesAsync, time) : null;
         var dialer = new WebDialer(options.Web, time, hosts);
         SocketTransport? transport = null;
         try
@@ -58,8 +58,8 @@ internal sealed class AddressPlan(
                     options.BindAddress is null ? GetSeeds(options, bound.LocalEndpoint) : [.. options.Seeds]);
             }
 
-            var addresses = options.Client || options.WebOnly ? OwnAddress.None
-                : await OwnAddress.ResolveAsync(options, new SeedResolver(), seedResolver, FindCandidates, cancellationToken).ConfigureAwait(false);
+            var addresses = options.Client || options.WebOnly ? LocalAddresses.None
+                : await LocalAddresses.ResolveAsync(options, new SeedResolver(), seedResolver, FindCandidates, cancellationToken).ConfigureAwait(false);
             transport = options.BindAddress is null && !options.Client && !options.WebOnly ? BindLoopback(BindSockets) : BindSockets(addresses.Bind);
             var advertised = addresses.GetAdvertised(transport.LocalEndpoint.Port);
             if (GetWebAddress(options) is { } web && !options.Client)
@@ -82,7 +82,7 @@ internal sealed class AddressPlan(
 
         SocketTransport BindSockets(NodeEndpoint endpoint) => SocketTransport.Bind(CreateTransportOptions(options, dialer, gate, tls, time, endpoint));
 
-        IEnumerable<IPAddress> FindCandidates() => OwnAddress.FindCandidates(options, MachineAddresses.Read());
+        IEnumerable<IPAddress> FindCandidates() => LocalAddresses.FindCandidates(options, MachineAddresses.Read());
     }
 
     /// <summary>Disposes the resources that outgoing web connections share. Call it after the transport is disposed.</summary>
@@ -120,7 +120,7 @@ internal sealed class AddressPlan(
     }
 
     private static TransportOptions CreateTransportOptions(
-        GossipOptions options, WebDialer web, NetworkGate gate, TlsLinks? tls, TimeProvider time, NodeEndpoint bind)
+        GossipOptions options, WebDialer web, SourceAddressFilter gate, TlsLinks? tls, TimeProvider time, NodeEndpoint bind)
     {
         var transportOptions = new TransportOptions
         {
@@ -130,7 +130,7 @@ internal sealed class AddressPlan(
             MaxDatagramSize = options.MaxDatagramSize,
             Admits = gate.SourceFilter,
             Users = gate.Users,
-            Dialer = gate.Users is { } users ? users.Dial : SocketDial.Plain,
+            Dialer = gate.Users is { } users ? users.Dial : LazySocketLink.Plain,
             TimeProvider = time,
         };
         if (tls is not null)

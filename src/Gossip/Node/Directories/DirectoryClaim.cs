@@ -25,11 +25,11 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, RegisterHost t
         {
             Openings = (ulong)directory.ActiveOpening,
             NewOpening = (ulong)table.Setup.OpenCount,
-            EmptyOpenings = (ulong)(directory.Note?.EmptyOpening ?? 0),
+            EmptyOpenings = (ulong)(directory.Metadata?.EmptyOpening ?? 0),
             Token = storage.Ownership.OpenToken,
             ReadToken = storage.Ownership.ReadOpenToken,
         };
-        if (directory.Note is not { Machine.Length: > 0 } lastUse) // the directory is new, or of an earlier release
+        if (directory.Metadata is not { Machine.Length: > 0 } lastUse) // the directory is new, or of an earlier release
         {
             return grounds;
         }
@@ -65,7 +65,8 @@ internal sealed class DirectoryClaim(ReplicaDirectory? directory, RegisterHost t
             return new GossipJoinException(
                 JoinFailure.DuplicateId,
                 $"{other} has the identity stored in the data directory '{directory.Path}', so this node cannot run. The directory may be a copy, or was first "
-                + $"used at that process's address. Give one process an empty directory and its own {nameof(GossipOptions.NodeId)}. {DataLoss.OfDirectory}.");
+                + $"used at that process's address. Give one process an empty directory and its own {nameof(GossipOptions.NodeId)}. "
+                + $"{DataLossWarning.OfDirectory}.");
         }
 
         if (table.DurableStorage is { } storage && storage.Ownership.IsTakenOver())

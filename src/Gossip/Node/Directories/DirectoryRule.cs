@@ -35,7 +35,7 @@ internal static class DirectoryRule
         foreach (var directory in existing.Where(static directory => directory.IsInUse))
         {
             CheckCluster(options, directory, mayRename: false);
-            if (directory is { HasStorage: true, Note: null })
+            if (directory is { HasStorage: true, Metadata: null })
             {
                 // A directory of 0.1 or 0.2 does not say whose it is, so this may be its node's restart.
                 throw DirectoryLock.InUse(directory.Path);
@@ -74,7 +74,7 @@ internal static class DirectoryRule
             return directory.Identity?.Node == NodeId.Parse(id);
         }
 
-        return directory.Note is { Address.Length: > 0 } note && note.Address == GetFixedAddress(options);
+        return directory.Metadata is { Address.Length: > 0 } metadata && metadata.Address == GetFixedAddress(options);
     }
 
     /// <summary>Whether a node may take a directory that is not known as its own. A node with a name may take one that stores no name.</summary>
@@ -120,7 +120,8 @@ internal static class DirectoryRule
         return new TableStoreException(
             TableStoreFailure.OfAnotherCluster,
             $"The data directory '{directory.Path}' belongs to another cluster: its {option} is '{storedValue}', and this node's is '{configuredValue}'. Set "
-            + $"that option to '{storedValue}' to keep using the data. {hint}For a separate, empty cluster, use an empty directory. {DataLoss.OfDirectory}.");
+            + $"that option to '{storedValue}' to keep using the data. {hint}For a separate, empty cluster, use an empty directory. "
+            + $"{DataLossWarning.OfDirectory}.");
     }
 
     private static TableStoreException OfAnotherNode(GossipOptions options, ReplicaDirectory directory) => new(
@@ -128,6 +129,6 @@ internal static class DirectoryRule
         $"The data directory '{directory.Path}' belongs to node "
         + (directory.Identity!.Label is { Name: { Length: > 0 } name } ? $"'{UntrustedText.Clean(name, UntrustedText.MaxQuoted)}'" : directory.Identity.Node)
         + $", but {nameof(GossipOptions.NodeId)} is '{options.NodeId}'. If this node owns the directory, leave {nameof(GossipOptions.NodeId)} unset. "
-        + $"If this node is an additional replica, start the owner first. If the directory was copied, use an empty one. {DataLoss.OfDirectory}. "
+        + $"If this node is an additional replica, start the owner first. If the directory was copied, use an empty one. {DataLossWarning.OfDirectory}. "
         + DirectoryLock.SharedVolumeAdvice);
 }

@@ -9,10 +9,10 @@ namespace Gossip.Node;
 /// <param name="Number">1 for the configured directory, and 2 or more for those inside it.</param>
 /// <param name="IsInUse">Whether a running node has the directory.</param>
 /// <param name="Identity">The identity of the replica. Null if there is no replica, or if <paramref name="Error"/> is set.</param>
-/// <param name="Note">The note of the replica, if it has one.</param>
+/// <param name="Metadata">The metadata of the replica, if it has one.</param>
 /// <param name="Error">Why the replica cannot be used. It stops only the node that chooses this directory.</param>
 internal sealed record ReplicaDirectory(
-    string Path, int Number, bool IsInUse = false, ReplicaIdentity? Identity = null, ReplicaMetadata? Note = null, TableStoreException? Error = null)
+    string Path, int Number, bool IsInUse = false, ReplicaIdentity? Identity = null, ReplicaMetadata? Metadata = null, TableStoreException? Error = null)
 {
     private const string Prefix = "replica-";
     private const string TurnName = "replicas.lock";
@@ -25,16 +25,20 @@ internal sealed record ReplicaDirectory(
     public bool HasStorage => Identity is not null || Error is not null;
 
     /// <summary>See <see cref="ReplicaMetadata.ActiveOpening"/>. Earlier releases did not note it, so each of their starts counts.</summary>
-    public long ActiveOpening => Note is { ActiveOpening: > 0 } note ? note.ActiveOpening : Identity?.OpenCount ?? 0;
+    public long ActiveOpening => Metadata is { ActiveOpening: > 0 } metadata ? metadata.ActiveOpening : Identity?.OpenCount ?? 0;
 
-    public bool HasTable => HasStorage && (Note ?? ReplicaMetadata.Assumed).HasTable;
+    public bool HasTable => HasStorage && (Metadata ?? ReplicaMetadata.Assumed).HasTable;
 
     /// <summary>
-    /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A replica without a note, as 0.1 and 0.2
+    /// Orders directories by how much the cluster needs them. The voters of the latest epoch have the highest rank. A replica without metadata, as 0.1 and 0.2
     /// leave it, may be one of them.
     /// </summary>
-    public (bool IsUsable, bool HasTable, long Successions, long Epoch, bool IsVoter) Rank =>
-        (Identity is { IsOutdated: false }, HasTable, Note?.Successions ?? long.MaxValue, Note?.Epoch ?? 0, (Note ?? ReplicaMetadata.Assumed).IsVoter);
+    public (bool IsUsable, bool HasTable, long Successions, long Epoch, bool IsVoter) Rank => (
+        Identity is { IsOutdated: false },
+        HasTable,
+        Metadata?.Successions ?? long.MaxValue,
+        Metadata?.Epoch ?? 0,
+        (Metadata ?? ReplicaMetadata.Assumed).IsVoter);
 
     public static ReplicaDirectory At(string root, int number) =>
         new(number == 1 ? root : System.IO.Path.Combine(root, string.Create(CultureInfo.InvariantCulture, $"{Prefix}{number}")), number);
@@ -94,7 +98,9 @@ internal sealed record ReplicaDirectory(
         var examined = this with { IsInUse = lockFile is null };
         try
         {
-            return StorageDirectory.PeekIdentity(Path) is { } identity ? examined with { Identity = identity, Note = ReplicaMetadata.Load(Path) } : examined;
+            return StorageDirectory.PeekIdentity(Path) is { } identity
+                ? examined with { Identity = identity, Metadata = ReplicaMetadata.Load(Path) }
+                : examined;
         }
         catch (TableStoreException e) when (e.Failure is TableStoreFailure.Damaged or TableStoreFailure.TooNew)
         {

@@ -45,7 +45,7 @@ internal sealed class ReplicaMetadataWriter(
     public void OnViewChanged(ClusterView view)
     {
         _names.OnViewChanged(view);
-        NoteLeftVoters(view);
+        RecordLeftVoters(view);
         lock (_gate)
         {
             if (!_isDisposed && Current != _saved)
@@ -67,7 +67,7 @@ internal sealed class ReplicaMetadataWriter(
     }
 
     /// <summary>Voters that stop together with this node are expected back, so the list stays as it is once this node's stop has begun.</summary>
-    private void NoteLeftVoters(ClusterView view)
+    private void RecordLeftVoters(ClusterView view)
     {
         if (table.Voters is { } voters && view.Local.State == MemberState.Alive && !MinorityShutdown.IsAnnounced(view.Local))
         {
@@ -94,10 +94,10 @@ internal sealed class ReplicaMetadataWriter(
     {
         try
         {
-            if (Current is var note && note != _saved)
+            if (Current is var metadata && metadata != _saved)
             {
-                note.Save(directory.Own.Path);
-                _saved = note;
+                metadata.Save(directory.Own.Path);
+                _saved = metadata;
             }
         }
         catch (TableStoreException)

@@ -20,9 +20,9 @@ internal static class WebOptionsCheck
             return;
         }
 
-        Require(web.Token is null || WebTokens.IsValid(web.Token), failures,
-            $"{Token} has a length or a character that is not allowed in a bearer token: use {WebTokens.MinLength} to {WebTokens.MaxLength} letters, "
-            + "digits and -._~+/=, the same on every "
+        Require(web.Token is null || BearerTokenComparer.IsValid(web.Token), failures,
+            $"{Token} has a length or a character that is not allowed in a bearer token: "
+            + $"use {BearerTokenComparer.MinLength} to {BearerTokenComparer.MaxLength} letters, digits and -._~+/=, the same on every "
             + $"node.{(web.Token?.Trim() != web.Token ? " It has spaces or a line break around it, as text from a file often has: remove them." : "")}");
         if (options.WebOnly)
         {

@@ -5,7 +5,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>
 /// Gives a gateway its share of the grains back after a mask. A client keeps each bucket of grains on one connection, and moves it only if that is
-/// unavailable. So each brief suspicion would move calls to the other gateways for good.
+/// unavailable. So each brief suspicion would move calls to the other gateways permanently.
 /// </summary>
 internal sealed class GatewayBuckets(IServiceProvider services)
 {

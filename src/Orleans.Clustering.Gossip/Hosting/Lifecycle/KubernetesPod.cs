@@ -16,7 +16,7 @@ internal sealed class KubernetesPod(IEnumerable<IConfigureOptions<SiloOptions>> 
     private const string AddressVariable = "POD_IP";
 
     /// <summary>Whether the silo uses Orleans' Kubernetes hosting. Beside another provider, the silo keeps the endpoints that it has without gossip.</summary>
-    public bool IsHost { get; } = !table.IsBeside && setups.Any(static setup => setup.GetType().Namespace == "Orleans.Hosting.Kubernetes");
+    public bool IsHost { get; } = !table.IsExternal && setups.Any(static setup => setup.GetType().Namespace == "Orleans.Hosting.Kubernetes");
 
     /// <summary>
     /// The silo's address. The hosting package would set it too late, when Orleans has already picked an address of the machine, or loopback. An IPv6

@@ -24,7 +24,7 @@ internal sealed class SiloHealthCheck(GossipNode node, ISiloStatusOracle silo, T
             return split.Finding is { } finding ? HealthCheckResult.Degraded(finding) : HealthCheckResult.Healthy("The silo is active.");
         }
 
-        var mayAwaitTable = !table.IsBeside && node.State == GossipNodeState.Running;
+        var mayAwaitTable = !table.IsExternal && node.State == GossipNodeState.Running;
         if (mayAwaitTable && (await node.GetTableStatusAsync(cancellationToken).ConfigureAwait(false)).HasQuorum)
         {
             _hadQuorum = true;

@@ -67,10 +67,10 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     public SiloAddress? Silo { get; private set; }
 
     /// <summary>The first lifecycle stage at which the node is running.</summary>
-    public int RunningStage => (_table.IsBeside ? BesideStage : Stage) + 1;
+    public int RunningStage => (_table.IsExternal ? BesideStage : Stage) + 1;
 
     /// <summary>The stage that starts the node. It is not that of Orleans' listeners, because Orleans never stops a stage whose start has failed.</summary>
-    private int StartStage => _table.IsBeside ? BesideStage : Stage - 1;
+    private int StartStage => _table.IsExternal ? BesideStage : Stage - 1;
 
     /// <summary>Whether the node has no seeds but the rows of another provider's table.</summary>
     public bool IsFoundThroughOrleans => _options.SeedProviders.OfType<SiloSeeds>().Any();
@@ -123,7 +123,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
 
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(_options.InitializationTimeout * AddressWaitFraction);
-        using var wait = new StartupWait(
+        using var wait = new StartupWaitLogger(
             _logger, $"another silo at {Silo!.Endpoint} to stop", static () => "If that silo should keep running, give this silo another address.");
         try
         {
@@ -147,8 +147,8 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
     public void Participate(ISiloLifecycle lifecycle)
     {
         lifecycle.Subscribe(nameof(SiloNode), Stage, new Observer(static _ => Task.CompletedTask, StopAsync));
-        lifecycle.Subscribe(nameof(SiloNode), StartStage, _table.IsBeside ? StartBesideAsync : StartAsync);
-        if (_table.IsBeside)
+        lifecycle.Subscribe(nameof(SiloNode), StartStage, _table.IsExternal ? StartBesideAsync : StartAsync);
+        if (_table.IsExternal)
         {
             lifecycle.Subscribe(nameof(SiloNode), BesideStage - 1, token =>
             {
@@ -162,7 +162,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
 
     public bool CheckHealth(DateTime lastCheckTime, [NotNullWhen(false)] out string? reason)
     {
-        var isHealthy = Node.State == GossipNodeState.Running || IsStopping || _table.IsBeside;
+        var isHealthy = Node.State == GossipNodeState.Running || IsStopping || _table.IsExternal;
         reason = isHealthy ? null : $"The gossip node of this silo is {Node.State}.";
         return reason is null;
     }
@@ -202,12 +202,12 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
             LogUsedEarly();
         }
 
-        using (new StartupWait(_logger, "its gossip node to start", static () => "Check that the seeds, DNS and the data directory's disk respond."))
+        using (new StartupWaitLogger(_logger, "its gossip node to start", static () => "Check that the seeds, DNS and the data directory's disk respond."))
         {
             await Node.StartAsync(Stopping).ConfigureAwait(false);
         }
 
-        if (!_table.IsBeside && Node.TableOrNull is { } table)
+        if (!_table.IsExternal && Node.TableOrNull is { } table)
         {
             Supersession.Watch(table.Agreement.GaveWay);
         }
@@ -256,7 +256,7 @@ internal sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, 
         }
 
         var addresses = _services.GetRequiredService<AddressMonitor>();
-        addresses.ChecksSiloPorts = !_table.IsBeside;
+        addresses.ChecksSiloPorts = !_table.IsExternal;
         addresses.Start();
         if (setup.Mode.ReplacesAnother)
         {

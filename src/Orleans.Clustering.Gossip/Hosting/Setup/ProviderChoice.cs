@@ -66,6 +66,6 @@ internal sealed class ProviderChoice(IServiceCollection services)
     {
         var providers = services.Where(service => !service.IsKeyedService && service.ServiceType == _ours?.ServiceType).ToList();
         var isOurs = _ours is not null && providers.LastOrDefault() == _ours;
-        return new TableMode(isOurs, IsBeside: !_isRequested && !isOurs, ReplacesAnother: isOurs && providers.Count > 1);
+        return new TableMode(isOurs, IsExternal: !_isRequested && !isOurs, ReplacesAnother: isOurs && providers.Count > 1);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class SiloEndpoints(
     private LoopbackPorts? _ports;
     private bool _isReadingNode;
 
-    /// <summary>Null until Orleans has read its endpoints, and for good if the application has registered an instance of the options.</summary>
+    /// <summary>Null until Orleans has read its endpoints, and permanently if the application has registered an instance of the options.</summary>
     public AddressChoice? Choice { get; private set; }
 
     public void PostConfigure(string? name, EndpointOptions options)
@@ -76,7 +76,7 @@ internal sealed class SiloEndpoints(
 
     private AddressChoice Choose(EndpointOptions options)
     {
-        if (mode.IsBeside)
+        if (mode.IsExternal)
         {
             return new(AddressSource.Application);
         }

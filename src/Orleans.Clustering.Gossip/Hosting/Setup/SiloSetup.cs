@@ -42,7 +42,7 @@ internal sealed record SiloSetup(TableMode Mode, AddressSource Source, IPAddress
     {
         var silo = final.Address ?? IPAddress.Loopback;
         var setup = new SiloSetup(mode, choice.Source, silo);
-        if (mode.IsBeside || choice.Source is AddressSource.Pod or AddressSource.Development)
+        if (mode.IsExternal || choice.Source is AddressSource.Pod or AddressSource.Development)
         {
             return setup;
         }

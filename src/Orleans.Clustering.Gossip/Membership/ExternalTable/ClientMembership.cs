@@ -118,7 +118,7 @@ internal sealed partial class ClientMembership(IServiceProvider services, SafeLo
             return true;
         }
 
-        // A silo without gossip, or behind a blocked port, can stay unknown for good. So the pause doubles while the table stays the same.
+        // A silo without gossip, or behind a blocked port, can stay unknown permanently. So the pause doubles while the table stays the same.
         return age >= TimeProvider.System.GetElapsedTime(_changedAt, _readAt);
     }
 

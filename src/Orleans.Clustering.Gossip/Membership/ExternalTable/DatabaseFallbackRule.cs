@@ -22,7 +22,7 @@ internal sealed class DatabaseFallbackRule(TimeProvider time)
         OnSettled();
     }
 
-    /// <summary>Notes that the client has nothing to ask. The next change of the cluster then begins with short pauses again.</summary>
+    /// <summary>Records that the client has nothing to ask. The next change of the cluster then begins with short pauses again.</summary>
     public void OnSettled() => _pause = TimeSpan.Zero;
 
     /// <summary>Counts a question that got no copy. Returns whether to read the table now.</summary>

@@ -15,7 +15,7 @@ namespace Orleans.Clustering.Gossip;
 /// </summary>
 internal sealed partial class DeathReporter(
     SiloNode silo, VoteWriter votes, TableMode table, IServiceProvider services, IOptions<GossipClusteringOptions> options, SafeLogger<DeathReporter> logger)
-    : SiloTask(silo.Node, logger)
+    : SiloBackgroundTask(silo.Node, logger)
 {
     private DeathTimeouts Timeouts => field ??= OrleansTimeouts.Of(options.Value, services);
 
@@ -81,7 +81,7 @@ internal sealed partial class DeathReporter(
         return 2 * reached > active.Count;
     }
 
-    private async Task TellOrleansAsync(IClusterMembershipService membership, SiloAddress address, Member suspect, Func<DeathReport> decide)
+    private async Task ReportToOrleansAsync(IClusterMembershipService membership, SiloAddress address, Member suspect, Func<DeathReport> decide)
     {
         try
         {
@@ -131,6 +131,6 @@ internal sealed partial class DeathReporter(
         protected override Task<bool> HasMajorityAsync(CancellationToken cancellationToken) => reporter.HasMajorityAsync(membership.CurrentSnapshot);
 
         protected override Task ReportAsync(Func<DeathReport> decide, CancellationToken cancellationToken) =>
-            reporter.TellOrleansAsync(membership, address, Suspect, decide);
+            reporter.ReportToOrleansAsync(membership, address, Suspect, decide);
     }
 }

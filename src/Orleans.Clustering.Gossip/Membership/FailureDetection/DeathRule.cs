@@ -22,13 +22,13 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     /// <summary>Each check of a paused silo stays in its backlog of connections, so checks become rare.</summary>
     private const int StepsPerCheck = 4;
 
-    /// <summary>So many failed checks for a majority mean a partition, after which gossip can take a minute to find all living members again.</summary>
+    /// <summary>So many failed checks for a majority mean a partition, after which gossip can take a minute to find all live members again.</summary>
     private const int MaxStepsWithoutMajority = 3;
 
     /// <summary>The timeout after a direct proof. The check then only looks for a silo that has outlived its node. That takes a round trip.</summary>
     private static readonly TimeSpan TimeoutAfterProof = TimeSpan.FromMilliseconds(400);
 
-    private readonly SilenceClock _silence = new(timeouts.IgnoresPorts);
+    private readonly SilenceStopwatch _silence = new(timeouts.IgnoresPorts);
     private PortProbeResult _ports = PortProbeResult.None;
     private int _steps;
 
@@ -42,7 +42,7 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     public static TimeSpan TimeoutOfPorts(in SuspectSnapshot seen) => seen.IsProofDirect ? TimeoutAfterProof : ConnectTimeout;
 
     /// <summary>Gets the report that the evidence allows at this moment.</summary>
-    public DeathReport Decide(TimeSpan now, in SuspectSnapshot seen) => Judge(now, seen) switch
+    public DeathReport Decide(TimeSpan now, in SuspectSnapshot seen) => Evaluate(now, seen) switch
     {
         DeathReason.EndedAndUnlisted => DeathReport.Declaration,
         DeathReason.Ended => DeathReport.Vote,
@@ -52,7 +52,7 @@ internal sealed class DeathRule(DeathTimeouts timeouts, int turn)
     };
 
     /// <summary>Finds the first row of the manual's table that applies.</summary>
-    public DeathReason Judge(TimeSpan now, in SuspectSnapshot seen)
+    public DeathReason Evaluate(TimeSpan now, in SuspectSnapshot seen)
     {
         if (HasEnded(seen))
         {

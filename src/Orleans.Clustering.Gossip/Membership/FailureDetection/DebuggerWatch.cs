@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 /// Announces in the node's metadata that a debugger is attached, so that other silos do not report this one while it stands at a breakpoint. They must know
 /// beforehand, because a paused process sends nothing.
 /// </summary>
-internal sealed partial class DebuggerWatch(SiloNode silo, SafeLogger<DebuggerWatch> logger) : SiloTask(silo.Node, logger)
+internal sealed partial class DebuggerWatch(SiloNode silo, SafeLogger<DebuggerWatch> logger) : SiloBackgroundTask(silo.Node, logger)
 {
     private const string Key = "orleans.debugger";
 

@@ -107,7 +107,9 @@ internal abstract class SuspectMonitor(GossipNode node, Member suspect, DeathTim
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    /// <summary>Counts the silos between this one and the suspect in the ring of node ids. The nearest ones hold its lifelines, so they report first.</summary>
+    /// <summary>
+    /// Counts the silos between this one and the suspect in the ring of node ids. The nearest ones hold its liveness connections, so they report first.
+    /// </summary>
     private int CountEarlierReporters()
     {
         var others = node.View.InState(MemberState.Alive).Where(IsSilo).Select(static silo => silo.Id);

@@ -22,7 +22,9 @@ internal enum PortProbeResult
 }
 
 /// <summary>What this node knows of a suspect at one moment.</summary>
-/// <param name="Verdict">Its verdict. <c>Ended</c> means refusing and unlisted, or replaced by a newer process. It says nothing of a lifeline.</param>
+/// <param name="Verdict">
+/// Its verdict. <c>Ended</c> means refusing and unlisted, or replaced by a newer process. It says nothing of a liveness connection.
+/// </param>
 /// <param name="IsDead">Whether gossip has declared it dead.</param>
 /// <param name="MayReportSilence">Whether the options allow a report for silence.</param>
 /// <param name="HearsOthers">Whether any other member is running. Otherwise the fault may be this node's own.</param>

@@ -6,7 +6,7 @@ namespace Orleans.Clustering.Gossip;
 
 /// <summary>Makes Orleans read its table, with any provider, when another silo says that this one was declared dead. If so, Orleans stops the silo.</summary>
 internal sealed partial class DeathNoticeListener(SiloNode silo, IServiceProvider services, SafeLogger<DeathNoticeWatch> logger)
-    : SiloTask(silo.Node, logger)
+    : SiloBackgroundTask(silo.Node, logger)
 {
     /// <summary>The shortest time between two reads, because all other silos repeat their notices.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);

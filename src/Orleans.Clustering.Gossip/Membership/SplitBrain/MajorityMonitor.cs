@@ -15,7 +15,8 @@ namespace Orleans.Clustering.Gossip;
 /// silo, because a pause of this process can make a single read fail.
 /// </remarks>
 internal sealed partial class MajorityMonitor(
-    SiloNode silo, IServiceProvider services, IOptions<GossipClusteringOptions> options, SafeLogger<MajorityWatch> logger) : SiloTask(silo.Node, logger)
+    SiloNode silo, IServiceProvider services, IOptions<GossipClusteringOptions> options, SafeLogger<MajorityWatch> logger)
+    : SiloBackgroundTask(silo.Node, logger)
 {
     /// <summary>The number of consecutive failed reads after which the silo ends.</summary>
     private const int MaxConsecutiveFailures = 4;

@@ -11,7 +11,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Keeps a silo from starting while silos of its cluster run on another membership table. Each side would activate the same grains.</summary>
 internal sealed partial class SplitBrainGuard(IServiceProvider services, IOptions<ClusterMembershipOptions> options, SafeLogger<SplitGuard> logger)
 {
-    /// <summary>The longest wait for a replaced provider, whose database may be gone for good.</summary>
+    /// <summary>The longest wait for a replaced provider, whose database may be permanently gone.</summary>
     public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The age of a heartbeat at which Orleans takes a row for stale. Other silos may have Orleans' default, which this package shortens.</summary>
@@ -35,7 +35,7 @@ internal sealed partial class SplitBrainGuard(IServiceProvider services, IOption
     public async Task CheckReplacedAsync(SiloAddress self, CancellationToken cancellationToken)
     {
         List<string> living = [];
-        using var wait = new StartupWait(
+        using var wait = new StartupWaitLogger(
             logger, "the clustering provider that UseGossipClustering() replaces", static () => "If its database no longer exists, remove that provider.");
         try
         {

@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// Reports silos on another membership table that gossip finds after the start. It stops no silo: both sides see the same, and one stray silo would end a
 /// healthy cluster.
 /// </summary>
-internal sealed partial class SplitBrainMonitor(SiloNode silo, IServiceProvider services, SafeLogger<SplitWatch> logger) : SiloTask(silo.Node, logger)
+internal sealed partial class SplitBrainMonitor(SiloNode silo, IServiceProvider services, SafeLogger<SplitWatch> logger) : SiloBackgroundTask(silo.Node, logger)
 {
     /// <summary>The time between two looks. Orleans learns of a new silo within it, so an ordinary start causes no read of the table.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);

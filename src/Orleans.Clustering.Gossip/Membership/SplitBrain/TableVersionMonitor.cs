@@ -9,7 +9,7 @@ namespace Orleans.Clustering.Gossip;
 /// reads that it is dead, Orleans stops it.
 /// </summary>
 internal sealed partial class TableVersionMonitor(SiloNode silo, TableMode table, IServiceProvider services, SafeLogger<TableWatch> logger)
-    : SiloTask(silo.Node, logger)
+    : SiloBackgroundTask(silo.Node, logger)
 {
     /// <summary>
     /// How long to wait for Orleans' own notification of a change. The notification normally arrives within this time, and then no extra read is

@@ -55,7 +55,7 @@ internal sealed partial class GossipMembershipTable(
         {
             silo.IsWaitingForTable = true;
             await silo.StartAsync(deadline.Token).ConfigureAwait(false);
-            using (new StartupWait(logger, "the membership table", () => DescribeAttempt(lastError)))
+            using (new StartupWaitLogger(logger, "the membership table", () => DescribeAttempt(lastError)))
             {
                 while (!await TryOpenAsync(error => lastError = error, deadline.Token).ConfigureAwait(false))
                 {
@@ -71,7 +71,7 @@ internal sealed partial class GossipMembershipTable(
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new GossipClusteringException(DescribeInitializationFailure(lastError), StartupWait.AsCause(lastError) ?? e);
+            throw new GossipClusteringException(DescribeInitializationFailure(lastError), StartupWaitLogger.AsCause(lastError) ?? e);
         }
         finally
         {
@@ -242,7 +242,8 @@ internal sealed partial class GossipMembershipTable(
         }
     }
 
-    private static string DescribeAttempt(TableUnavailableException? error) => error is null ? StartupWait.VotersAdvice : $"Last attempt: {error.Message}";
+    private static string DescribeAttempt(TableUnavailableException? error) =>
+        error is null ? StartupWaitLogger.VotersAdvice : $"Last attempt: {error.Message}";
 
     private ValueTask EndTurnAsync(MembershipEntry entry, bool succeeded) =>
         entry.SiloAddress.Equals(silo.Silo) ? _turn.EndAsync(entry.Status, succeeded) : ValueTask.CompletedTask;

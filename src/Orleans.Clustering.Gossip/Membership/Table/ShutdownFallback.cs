@@ -18,7 +18,7 @@ namespace Orleans.Clustering.Gossip;
 /// <para>
 /// A skipped write returns true, because Orleans deactivates the grains only after the status is written, and would retry a failed write for minutes. Other
 /// silos never learn of a skipped write, because this class switches off Orleans' broadcast of it. Nor does the write create a table version that they would
-/// wait for. Other silos treat this silo as crashed, until one finds its note in <see cref="ShutdownMarkerStore"/>.
+/// wait for. Other silos treat this silo as crashed, until one finds its marker in <see cref="ShutdownMarkerStore"/>.
 /// </para>
 /// </remarks>
 internal sealed partial class ShutdownFallback(SiloNode silo, ClusterMembershipOptions membershipOptions, ILogger logger)

@@ -11,7 +11,7 @@ namespace Orleans.Clustering.Gossip;
 /// </remarks>
 internal sealed record ShutdownMarker(SiloAddress Silo, long StartTicks)
 {
-    /// <summary>More than any note of this format needs.</summary>
+    /// <summary>More than any marker of this format needs.</summary>
     public const int MaxBytes = 512;
 
     private const string Format = "silo stopped 1";

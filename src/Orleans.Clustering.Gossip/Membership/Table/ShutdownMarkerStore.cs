@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// Keeps a <see cref="ShutdownMarker"/> in the data directory when a silo could not write its shutdown to the table. The next silo on that directory writes it
 /// instead. Otherwise Orleans would probe the old address before any silo could start.
 /// </summary>
-/// <remarks>A note only saves time, so no failure of the disk affects a startup or a shutdown. Several silos can share a directory.</remarks>
+/// <remarks>A marker only saves time, so no failure of the disk affects a startup or a shutdown. Several silos can share a directory.</remarks>
 internal sealed partial class ShutdownMarkerStore(GossipNode node, string? dataDirectory, ILogger logger)
 {
     private const string FilePrefix = "stopped-silo-";
@@ -18,7 +18,7 @@ internal sealed partial class ShutdownMarkerStore(GossipNode node, string? dataD
 
     private readonly string? _directory = dataDirectory is null ? null : Path.GetFullPath(dataDirectory);
 
-    /// <summary>Notes that this silo has ended.</summary>
+    /// <summary>Records that this silo has ended.</summary>
     public async Task AddAsync(MembershipEntry entry)
     {
         if (_directory is null)
@@ -38,7 +38,7 @@ internal sealed partial class ShutdownMarkerStore(GossipNode node, string? dataD
         }
     }
 
-    /// <summary>Marks the silos of all notes as dead, and deletes the notes. A note stays if the table fails.</summary>
+    /// <summary>Marks the silos of all markers as dead, and deletes the markers. A marker stays if the table fails.</summary>
     public async Task RecordAsync(GossipMembershipTable table, CancellationToken cancellationToken)
     {
         foreach (var file in ListFiles())

@@ -12,7 +12,7 @@ internal sealed class CallFilters(IServiceProvider services)
 
     public bool Exist => _filters.Value.Length > 0;
 
-    private GateContext Gate => field ??= services.GetRequiredService<GateContext>();
+    private MessageGateContext Gate => field ??= services.GetRequiredService<MessageGateContext>();
 
     /// <summary>Orleans' own filters trace and profile grains. Sends and handlers have their own spans and metrics.</summary>
     public static bool IsOfApplication(object filter)
@@ -24,12 +24,12 @@ internal sealed class CallFilters(IServiceProvider services)
     }
 
     public static void Register(IServiceCollection services) =>
-        services.AddSingleton<CallFilters>().AddSingleton<OutgoingFilters>().AddSingleton<GateContext>();
+        services.AddSingleton<CallFilters>().AddSingleton<OutgoingFilters>().AddSingleton<MessageGateContext>();
 
     public async ValueTask<object?> RunAsync(FilteredHandler handler, object? message, MessageContext context, CancellationToken cancellationToken)
     {
-        FilterDepth.Enter();
-        var call = new GateCall(Gate, _filters.Value, new IncomingRequest(Gate, handler, context, cancellationToken) { Message = message });
+        FilterRecursionGuard.Enter();
+        var call = new IncomingCall(Gate, _filters.Value, new IncomingRequest(Gate, handler, context, cancellationToken) { Message = message });
         await call.Invoke().ConfigureAwait(false);
         return call.GetReply();
     }

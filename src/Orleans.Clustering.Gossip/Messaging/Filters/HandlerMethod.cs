@@ -9,9 +9,9 @@ namespace Orleans.Clustering.Gossip;
 internal static class HandlerMethod
 {
     public static MethodInfo Of(FilteredHandler handler) =>
-        handler.Method ??= handler.Function.Target is ScopedCalls calls ? HandleAsyncOf(ClassOf(calls), calls.Contract) : handler.Function.Method;
+        handler.Method ??= handler.Function.Target is ScopedHandlerInvoker calls ? HandleAsyncOf(ClassOf(calls), calls.Contract) : handler.Function.Method;
 
-    private static Type ClassOf(ScopedCalls calls)
+    private static Type ClassOf(ScopedHandlerInvoker calls)
     {
         if (!calls.Service.IsAbstract)
         {

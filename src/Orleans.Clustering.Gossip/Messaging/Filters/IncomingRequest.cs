@@ -4,8 +4,8 @@ using Orleans.Serialization.Invocation;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>A received message, whose invocation runs the handler.</summary>
-internal sealed class IncomingRequest(GateContext gate, FilteredHandler handler, MessageContext context, CancellationToken cancellationToken)
-    : GateRequest(gate, context.Topic, cancellationToken)
+internal sealed class IncomingRequest(MessageGateContext gate, FilteredHandler handler, MessageContext context, CancellationToken cancellationToken)
+    : MessageGateRequest(gate, context.Topic, cancellationToken)
 {
     public FilteredHandler Handler => handler;
 
@@ -18,7 +18,7 @@ internal sealed class IncomingRequest(GateContext gate, FilteredHandler handler,
 
     public override async ValueTask<Response> Invoke()
     {
-        FilterDepth.LeaveForHandler();
+        FilterRecursionGuard.LeaveForHandler();
         try
         {
             var reply = await handler.InvokeAsync(Message, context, GetCancellationToken()).ConfigureAwait(false);

@@ -12,12 +12,12 @@ internal sealed class OutgoingCall : IOutgoingGrainCallContext
     private static readonly AsyncLocal<ImmutableList<IOutgoingGrainCallFilter>?> Sending = new();
 
     private readonly ImmutableList<IOutgoingGrainCallFilter> _outer = Sending.Value ?? [];
-    private readonly GateContext _gate;
+    private readonly MessageGateContext _gate;
     private readonly IOutgoingGrainCallFilter[] _filters;
     private readonly FilteredSend _send;
     private int _stage;
 
-    public OutgoingCall(GateContext gate, IOutgoingGrainCallFilter[] filters, FilteredSend send, IGrainContext? source)
+    public OutgoingCall(MessageGateContext gate, IOutgoingGrainCallFilter[] filters, FilteredSend send, IGrainContext? source)
     {
         _gate = gate;
         _send = send;
@@ -36,7 +36,7 @@ internal sealed class OutgoingCall : IOutgoingGrainCallContext
 
     public GrainId TargetId => _gate.GrainId;
 
-    public GrainInterfaceType InterfaceType => GateContext.InterfaceType;
+    public GrainInterfaceType InterfaceType => MessageGateContext.InterfaceType;
 
     public string InterfaceName => Request.GetInterfaceName();
 
@@ -85,7 +85,7 @@ internal sealed class OutgoingCall : IOutgoingGrainCallContext
         Result = await _send.SendAsync().ConfigureAwait(false);
     }
 
-    private sealed class OutgoingRequest(GateContext gate, FilteredSend send) : GateRequest(gate, send.Topic, send.Cancellation)
+    private sealed class OutgoingRequest(MessageGateContext gate, FilteredSend send) : MessageGateRequest(gate, send.Topic, send.Cancellation)
     {
         public override object? Message { get => send.Message; set => send.Message = value; }
 

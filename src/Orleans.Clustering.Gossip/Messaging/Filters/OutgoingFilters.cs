@@ -8,7 +8,7 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Runs sends inside the application's outgoing grain call filters, and tells the receivers' filters which grain has sent them.</summary>
 internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider services)
 {
-    private volatile FilterCensus? _census;
+    private volatile FilterPresence? _presence;
 
     public bool Exist => Filters.Length > 0;
 
@@ -20,7 +20,7 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
 
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
 
-    private GateContext Gate => field ??= services.GetRequiredService<GateContext>();
+    private MessageGateContext Gate => field ??= services.GetRequiredService<MessageGateContext>();
 
     private GossipNode Node => field ??= services.GetRequiredService<GossipNode>();
 
@@ -29,12 +29,12 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
         get
         {
             var view = Node.View;
-            if (_census is not { } census || census.View != view)
+            if (_presence is not { } presence || presence.View != view)
             {
-                _census = census = new(view, incoming.Exist || view.Present.Any(MayHaveFilters));
+                _presence = presence = new(view, incoming.Exist || view.Present.Any(MayHaveFilters));
             }
 
-            return census.HasFilters;
+            return presence.HasFilters;
         }
     }
 
@@ -56,5 +56,5 @@ internal sealed class OutgoingFilters(CallFilters incoming, IServiceProvider ser
     private static bool MayHaveFilters(global::Gossip.ClusterMember member) =>
         member.Metadata.ContainsKey(SiloMetadata.FiltersKey) || SiloMetadata.IsPaused(member) || MessageHostLink.LacksMetadata(member);
 
-    private sealed record FilterCensus(ClusterView View, bool HasFilters);
+    private sealed record FilterPresence(ClusterView View, bool HasFilters);
 }

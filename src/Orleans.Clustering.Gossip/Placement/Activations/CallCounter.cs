@@ -22,7 +22,7 @@ internal sealed class CallCounter(LocalGrains grains, RepartitionerPause pause, 
             if (call.Request.GetInterfaceType() == typeof(IAsyncEnumerableGrainExtension))
             {
                 grain.Enumerations ??= new OpenEnumerations(messaging.Value.ResponseTimeout, TimeProvider.System);
-                grain.Enumerations.Note(call);
+                grain.Enumerations.Record(call);
             }
 
             grain.OnCallEnded();

@@ -5,7 +5,7 @@ internal sealed class LocalGrain(IGrainContext context)
 {
     private volatile bool _isActive;
     private int _runningCalls;
-    private Departure? _departure;
+    private GrainDeparture? _departure;
 
     public IGrainContext Context => context;
 
@@ -35,14 +35,14 @@ internal sealed class LocalGrain(IGrainContext context)
     public bool IsBusy => Volatile.Read(ref _runningCalls) > 0 || Enumerations is { IsAnyOpen: true };
 
     /// <summary>Null unless this library has told the grain to leave.</summary>
-    public Departure? Departure => Volatile.Read(ref _departure);
+    public GrainDeparture? Departure => Volatile.Read(ref _departure);
 
     public void OnCallStarted() => Interlocked.Increment(ref _runningCalls);
 
     public void OnCallEnded() => Interlocked.Decrement(ref _runningCalls);
 
     /// <summary>Returns false if the grain is leaving already. It may do so because its state is outdated, and that state must not travel.</summary>
-    public bool TryClaim(Departure departure) => IsActive && Interlocked.CompareExchange(ref _departure, departure, null) is null;
+    public bool TryClaim(GrainDeparture departure) => IsActive && Interlocked.CompareExchange(ref _departure, departure, null) is null;
 
     /// <summary>Runs a function on the grain's scheduler. Meanwhile no code of the grain runs, and no call starts or ends.</summary>
     public Task<T> InTurnAsync<T>(Func<T> function, CancellationToken cancellationToken)

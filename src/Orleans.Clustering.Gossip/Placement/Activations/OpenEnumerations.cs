@@ -10,8 +10,8 @@ internal sealed class OpenEnumerations(TimeSpan responseTimeout, TimeProvider ti
 
     public bool IsAnyOpen => _lastCalls.Any(entry => !IsAbandoned(entry.Value));
 
-    /// <summary>Notes a finished call of <see cref="IAsyncEnumerableGrainExtension"/>. Call it in a turn of the grain.</summary>
-    public void Note(IIncomingGrainCallContext call)
+    /// <summary>Records a finished call of <see cref="IAsyncEnumerableGrainExtension"/>. Call it in a turn of the grain.</summary>
+    public void Record(IIncomingGrainCallContext call)
     {
         if (call.Request.GetArgumentCount() == 0 || call.Request.GetArgument(0) is not Guid enumeration)
         {

@@ -19,7 +19,7 @@ internal sealed class GrainClasses(IOptions<GossipPlacementOptions> options)
     private GrainClass Decide(Type type)
     {
         var cause = FindWhyDeactivated(type);
-        return new GrainClass(cause, ImmovableClasses.FindReason(type, asks: cause is null), ClassParts.HasActivationCode(type));
+        return new GrainClass(cause, ImmovableClasses.FindReason(type, asks: cause is null), GrainClassInspector.HasActivationCode(type));
     }
 
     private MoveOutcome.Deactivated? FindWhyDeactivated(Type type)
@@ -30,7 +30,7 @@ internal sealed class GrainClasses(IOptions<GossipPlacementOptions> options)
             {
                 true => null,
                 false => Refused,
-                null => ClassParts.AsksForMigration(type) ? null : NotRequested,
+                null => GrainClassInspector.AsksForMigration(type) ? null : NotRequested,
             };
         }
         catch (Exception e)

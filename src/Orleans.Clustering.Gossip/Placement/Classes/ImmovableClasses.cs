@@ -41,8 +41,8 @@ internal static class ImmovableClasses
     /// <summary>Gets the types of a grain's fields and of its constructors' parameters, with their interfaces.</summary>
     private static List<Type> ListHeldTypes(Type type)
     {
-        var held = ClassParts.ParametersOf(type).Select(static parameter => parameter.ParameterType).ToList();
-        held.AddRange(ClassParts.OwnLevelsOf(type).SelectMany(static level => level.GetFields(Declared)).Select(static field => field.FieldType));
+        var held = GrainClassInspector.ParametersOf(type).Select(static parameter => parameter.ParameterType).ToList();
+        held.AddRange(GrainClassInspector.OwnLevelsOf(type).SelectMany(static level => level.GetFields(Declared)).Select(static field => field.FieldType));
 
         return [.. held.SelectMany(static each => each.GetInterfaces().Append(each))];
     }

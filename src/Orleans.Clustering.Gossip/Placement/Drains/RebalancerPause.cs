@@ -11,7 +11,7 @@ namespace Orleans.Clustering.Gossip;
 /// Suspends Orleans' rebalancer while this silo is cordoned. It would keep sending grains towards the emptiest silo, and those would move among the others,
 /// or be deactivated. Each suspension is short, so none outlasts a crash of this silo for long.
 /// </summary>
-internal sealed partial class RebalancerPause(GossipNode node, IServiceProvider services, SafeLogger<RebalancerPause> logger) : SiloTask(node, logger)
+internal sealed partial class RebalancerPause(GossipNode node, IServiceProvider services, SafeLogger<RebalancerPause> logger) : SiloBackgroundTask(node, logger)
 {
     private static readonly TimeSpan Suspension = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);

@@ -44,10 +44,11 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         cancellationToken);
 
     /// <summary>Starts a drain of all grains, or returns the running one.</summary>
-    public Task<MoveJob> StartAsync(CancellationToken cancellationToken) => StartAsync(new MoveRun(mover, grains.All, StayReason.Busy), cancellationToken);
+    public Task<MoveJob> StartAsync(CancellationToken cancellationToken) =>
+        StartAsync(new GrainMoveLoop(mover, grains.All, StayReason.Busy), cancellationToken);
 
     /// <summary>Starts a drain, or returns the running one.</summary>
-    public async Task<MoveJob> StartAsync(MoveRun run, CancellationToken cancellationToken)
+    public async Task<MoveJob> StartAsync(GrainMoveLoop run, CancellationToken cancellationToken)
     {
         await InTurnAsync(StartUnlessRunningAsync, cancellationToken).ConfigureAwait(false);
         return Job!;
@@ -99,7 +100,7 @@ internal sealed partial class SiloDrain(GossipNode node, LocalGrains grains, Gra
         }
     }
 
-    private async Task OnEndedAsync(MoveRun run, MigrationReport? result, Exception? error)
+    private async Task OnEndedAsync(GrainMoveLoop run, MigrationReport? result, Exception? error)
     {
         if (error is not null)
         {

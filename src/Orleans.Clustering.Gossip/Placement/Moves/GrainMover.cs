@@ -21,12 +21,12 @@ internal sealed class GrainMover(
         // Grains that cannot leave must not use up the rate.
         if (grain.IsBusy)
         {
-            return await planner.FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) ?? Busy;
+            return await planner.ValidateAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) ?? Busy;
         }
 
         return await planner.PlanAsync(grain, cancellationToken).ConfigureAwait(false) switch
         {
-            MovePlan.Stay stay => stay.Obstacle,
+            MovePlan.Stay stay => stay.Reason,
             MovePlan.Migrate migrate => await MigrateAsync(grain, migrate, cancellationToken).ConfigureAwait(false),
             MovePlan.Deactivate deactivate when mayDeactivate =>
                 await DepartAsync(grain, new Deactivation(grain, deactivate.Cause), MoveLimiter.ForDeactivation, cancellationToken).ConfigureAwait(false),
@@ -34,8 +34,8 @@ internal sealed class GrainMover(
         };
     }
 
-    /// <summary>Waits for the end of a departure that has begun. Afterwards, the next call to a deactivated grain is placed anew.</summary>
-    private async Task<MoveOutcome> FinishAsync(LocalGrain grain, Departure departure)
+    /// <summary>Waits for the end of a departure that has begun. Afterwards, the next call to a deactivated grain is placed again.</summary>
+    private async Task<MoveOutcome> FinishAsync(LocalGrain grain, GrainDeparture departure)
     {
         await grain.Context.Deactivated.ConfigureAwait(false);
         departure.OnLeft();
@@ -48,7 +48,7 @@ internal sealed class GrainMover(
     }
 
     /// <summary>A departing grain starts no further call. A running call that waits for one would time out.</summary>
-    private MoveOutcome? BeginIfIdle(LocalGrain grain, Departure departure)
+    private MoveOutcome? BeginIfIdle(LocalGrain grain, GrainDeparture departure)
     {
         if (grain.IsBusy)
         {
@@ -76,7 +76,7 @@ internal sealed class GrainMover(
     private bool HasFailedToReach(GrainId grain, SiloAddress destination) =>
         caches.Lack(grain) || status.GetApproximateSiloStatus(destination) != SiloStatus.Active;
 
-    private async Task<MoveOutcome> DepartAsync(LocalGrain grain, Departure departure, int places, CancellationToken cancellationToken)
+    private async Task<MoveOutcome> DepartAsync(LocalGrain grain, GrainDeparture departure, int places, CancellationToken cancellationToken)
     {
         await _gate.EnterAsync(places, cancellationToken).ConfigureAwait(false);
         try
@@ -84,7 +84,7 @@ internal sealed class GrainMover(
             await pace.WaitAsync(cancellationToken).ConfigureAwait(false);
 
             // The other silos may have changed during the wait.
-            var problem = await planner.FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false)
+            var problem = await planner.ValidateAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false)
                 ?? await grain.InTurnAsync(() => BeginIfIdle(grain, departure), cancellationToken).ConfigureAwait(false);
             return problem ?? await FinishAsync(grain, departure).WaitAsync(cancellationToken).ConfigureAwait(false);
         }

@@ -2,16 +2,16 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>A <see cref="MoveRun"/> in the background, which callers follow. It outlasts a caller that loses its connection. Thread-safe.</summary>
+/// <summary>A <see cref="GrainMoveLoop"/> in the background, which callers follow. It outlasts a caller that loses its connection. Thread-safe.</summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The source has no timer, so there is nothing to release.")]
 internal sealed class MoveJob
 {
     private readonly CancellationTokenSource _cancellation = new();
-    private readonly MoveRun _run;
+    private readonly GrainMoveLoop _run;
 
     /// <param name="run">The run.</param>
     /// <param name="afterwards">Gets the result before any caller does, or the error. Both are null if the run was cancelled.</param>
-    public MoveJob(MoveRun run, Func<MigrationReport?, Exception?, Task> afterwards)
+    public MoveJob(GrainMoveLoop run, Func<MigrationReport?, Exception?, Task> afterwards)
     {
         _run = run;
         using (ExecutionContext.SuppressFlow()) // the caller's RequestContext is not meant for the grains

@@ -9,14 +9,15 @@ internal abstract record MovePlan
 
     public sealed record Deactivate(MoveOutcome.Deactivated Cause) : MovePlan;
 
-    public sealed record Stay(MoveOutcome Obstacle) : MovePlan;
+    public sealed record Stay(MoveOutcome Reason) : MovePlan;
 }
 
 /// <summary>
 /// Plans a migration if the class asks for one and the state arrives whole. Every other grain that can go elsewhere is deactivated. Thread-safe.
 /// </summary>
 [SuppressMessage("Reliability", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to release.")]
-internal sealed class MovePlanner(GrainClasses classes, Destinations destinations, StateInspector inspector, SiloManifests manifests, ISiloStatusOracle status)
+internal sealed class MovePlanner(
+    GrainClasses classes, MigrationTargetSelector destinations, StateInspector inspector, SiloManifests manifests, ISiloStatusOracle status)
 {
     private static readonly MoveOutcome.Deactivated OtherVersion = new(
         DeactivationCause.OtherVersion, "no other silo is known to have the same version of its class and state");
@@ -29,7 +30,7 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
 
     public async Task<MovePlan> PlanAsync(LocalGrain grain, CancellationToken cancellationToken)
     {
-        if (await FindObstacleAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) is { } problem)
+        if (await ValidateAsync(grain).WaitAsync(cancellationToken).ConfigureAwait(false) is { } problem)
         {
             return new MovePlan.Stay(problem);
         }
@@ -44,7 +45,7 @@ internal sealed class MovePlanner(GrainClasses classes, Destinations destination
     }
 
     /// <summary>Gets the reason for which a grain can neither migrate nor be deactivated, or null. It does not look at the grain's calls.</summary>
-    public async Task<MoveOutcome?> FindObstacleAsync(LocalGrain grain)
+    public async Task<MoveOutcome?> ValidateAsync(LocalGrain grain)
     {
         if (!grain.IsActive)
         {

@@ -23,7 +23,7 @@ internal sealed class StoppingSilos(GossipNode node, SiloManifests manifests, IS
             orders.Select(each => each.GiveAsync(SiloCommandKind.SeeStop, cancellationToken))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Notes the stop of another silo. Completes when the migrations have ended that could still go there.</summary>
+    /// <summary>Records the stop of another silo. Completes when the migrations have ended that could still go there.</summary>
     public Task OnStopAsync(SiloAddress silo)
     {
         lock (_gate)
@@ -42,7 +42,7 @@ internal sealed class StoppingSilos(GossipNode node, SiloManifests manifests, IS
         }
     }
 
-    /// <summary>Notes a migration that is about to begin. Returns false if its destination stops.</summary>
+    /// <summary>Records a migration that is about to begin. Returns false if its destination stops.</summary>
     /// <param name="destination">The planned destination.</param>
     /// <param name="ended">Completes when the grain has left this silo.</param>
     public bool TryAdd(SiloAddress destination, Task ended)

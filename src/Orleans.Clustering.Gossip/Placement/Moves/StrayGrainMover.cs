@@ -14,10 +14,10 @@ internal sealed partial class StrayGrainMover(
     GossipNode node,
     LocalGrains grains,
     GrainMover mover,
-    Destinations destinations,
+    MigrationTargetSelector destinations,
     SiloManifests manifests,
     IClusterMembershipService membership,
-    SafeLogger<StrayGrains> logger) : SiloTask(node, logger)
+    SafeLogger<StrayGrains> logger) : SiloBackgroundTask(node, logger)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

@@ -32,7 +32,7 @@ internal abstract class GrainStateHandle
     private static Type? InheritedKindOf(LocalGrain grain) => InheritedKinds.GetOrAdd(grain.Instance.GetType(), FindInheritedKind);
 
     private static Type? FindInheritedKind(Type grainClass) =>
-        ClassParts.InheritedStateOf(grainClass) is { } state ? typeof(InheritedState<>).MakeGenericType(state) : null;
+        GrainClassInspector.InheritedStateOf(grainClass) is { } state ? typeof(InheritedState<>).MakeGenericType(state) : null;
 }
 
 internal abstract class GrainStateHandle<T> : GrainStateHandle

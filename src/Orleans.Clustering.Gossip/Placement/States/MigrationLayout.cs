@@ -6,7 +6,7 @@ using Gossip.Codecs;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>The part of an object that a type of .NET or Orleans holds. Its fields have caches and capacities, so they say nothing about its value.</summary>
-internal enum ValueCore
+internal enum FrameworkValueView
 {
     None,
 
@@ -20,7 +20,7 @@ internal enum ValueCore
 }
 
 /// <summary>How <see cref="ValueComparison"/> looks into the objects of a type.</summary>
-internal sealed record MigrationLayout(FieldInfo[] Fields, ValueCore Core, PropertyInfo[] Comparers)
+internal sealed record MigrationLayout(FieldInfo[] Fields, FrameworkValueView Core, PropertyInfo[] Comparers)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
@@ -32,12 +32,12 @@ internal sealed record MigrationLayout(FieldInfo[] Fields, ValueCore Core, Prope
     {
         if (type.IsEnum)
         {
-            return new MigrationLayout([], ValueCore.Equatable, []);
+            return new MigrationLayout([], FrameworkValueView.Equatable, []);
         }
 
         if (type.IsArray)
         {
-            return new MigrationLayout([], type.GetElementType()!.IsPrimitive ? ValueCore.Numbers : ValueCore.Collection, []);
+            return new MigrationLayout([], type.GetElementType()!.IsPrimitive ? FrameworkValueView.Numbers : FrameworkValueView.Collection, []);
         }
 
         List<FieldInfo> fields = [];
@@ -49,21 +49,21 @@ internal sealed record MigrationLayout(FieldInfo[] Fields, ValueCore Core, Prope
 
         if (level == typeof(object) || level == typeof(ValueType))
         {
-            return new MigrationLayout([.. fields], ValueCore.None, []);
+            return new MigrationLayout([.. fields], FrameworkValueView.None, []);
         }
 
         if (level != typeof(string) && level.IsAssignableTo(typeof(IEnumerable)))
         {
             var comparers = Array.FindAll(level.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer");
-            return new MigrationLayout([.. fields], ValueCore.Collection, comparers);
+            return new MigrationLayout([.. fields], FrameworkValueView.Collection, comparers);
         }
 
         // Pairs and tuples may hold the application's types. Their Equals would trust the Equals of those.
         if (level.IsGenericType)
         {
-            return new MigrationLayout([.. fields, .. level.GetFields(Declared)], ValueCore.None, []);
+            return new MigrationLayout([.. fields, .. level.GetFields(Declared)], FrameworkValueView.None, []);
         }
 
-        return new MigrationLayout([], level == type ? ValueCore.Equatable : ValueCore.Unknown, []);
+        return new MigrationLayout([], level == type ? FrameworkValueView.Equatable : FrameworkValueView.Unknown, []);
     }
 }

@@ -48,9 +48,10 @@ internal sealed partial class ShapePublisher(IServiceProvider services, SafeLogg
 
     private static string ComputeSignature(Type grainClass)
     {
-        List<string> parts = [$"{!ClassParts.HasActivationCode(grainClass)}"];
-        parts.Add($"{ClassParts.InheritedStateOf(grainClass)} in {grainClass.GetCustomAttribute<StorageProviderAttribute>(inherit: true)?.ProviderName}");
-        foreach (var parameter in ClassParts.ParametersOf(grainClass).Where(ClassParts.IsPersistentState))
+        List<string> parts = [$"{!GrainClassInspector.HasActivationCode(grainClass)}"];
+        parts.Add(
+            $"{GrainClassInspector.InheritedStateOf(grainClass)} in {grainClass.GetCustomAttribute<StorageProviderAttribute>(inherit: true)?.ProviderName}");
+        foreach (var parameter in GrainClassInspector.ParametersOf(grainClass).Where(GrainClassInspector.IsPersistentState))
         {
             var place = parameter.GetCustomAttribute<PersistentStateAttribute>()!;
             parts.Add($"{parameter.ParameterType} as {place.StateName} in {place.StorageName}");
@@ -62,8 +63,9 @@ internal sealed partial class ShapePublisher(IServiceProvider services, SafeLogg
     /// <summary>A state may have a serializer that Orleans' list lacks, such as its codec for JSON.</summary>
     private static IEnumerable<Type> StatesOf(Type grainClass)
     {
-        var facets = ClassParts.ParametersOf(grainClass).Where(ClassParts.IsPersistentState).Select(static parameter => parameter.ParameterType);
-        return facets.Append(ClassParts.InheritedStateOf(grainClass) ?? typeof(object));
+        var facets =
+            GrainClassInspector.ParametersOf(grainClass).Where(GrainClassInspector.IsPersistentState).Select(static parameter => parameter.ParameterType);
+        return facets.Append(GrainClassInspector.InheritedStateOf(grainClass) ?? typeof(object));
     }
 
     private string ListShapes()

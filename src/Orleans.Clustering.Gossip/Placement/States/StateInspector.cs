@@ -46,7 +46,7 @@ internal sealed class StateInspector(Serializer serializer, IOptions<SiloMessagi
     }
 
     private static int CountFacets(Type grainClass) =>
-        grainClass.GetConstructors().Select(static each => each.GetParameters().Count(ClassParts.IsPersistentState)).DefaultIfEmpty().Min();
+        grainClass.GetConstructors().Select(static each => each.GetParameters().Count(GrainClassInspector.IsPersistentState)).DefaultIfEmpty().Min();
 
     private string? FindProblem(LocalGrain grain, MigrationState migrating)
     {

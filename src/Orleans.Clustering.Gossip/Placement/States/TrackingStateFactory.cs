@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Clustering.Gossip;
 
-/// <summary>Notes each <see cref="IPersistentState{TState}"/> with its grain, because Orleans does not list the states that it will migrate.</summary>
+/// <summary>Records each <see cref="IPersistentState{TState}"/> with its grain, because Orleans does not list the states that it will migrate.</summary>
 internal sealed class TrackingStateFactory(IPersistentStateFactory inner, LocalGrains grains) : IPersistentStateFactory
 {
     /// <summary>Wraps the silo's factory. If a later registration replaces this one, <see cref="StateInspector"/> misses the states, and says so.</summary>

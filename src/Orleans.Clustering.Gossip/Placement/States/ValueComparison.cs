@@ -86,7 +86,7 @@ internal sealed class ValueComparison
 
         _types.Add(type);
         var layout = MigrationLayout.Of(type);
-        if (layout.Core == ValueCore.Equatable)
+        if (layout.Core == FrameworkValueView.Equatable)
         {
             return original.Equals(copy);
         }
@@ -110,9 +110,9 @@ internal sealed class ValueComparison
 
         return layout.Core switch
         {
-            ValueCore.None => true,
-            ValueCore.Numbers => BytesOf((Array)original).SequenceEqual(BytesOf((Array)copy)),
-            ValueCore.Collection => VisitItems((IEnumerable)original, (IEnumerable)copy, pair.Member),
+            FrameworkValueView.None => true,
+            FrameworkValueView.Numbers => BytesOf((Array)original).SequenceEqual(BytesOf((Array)copy)),
+            FrameworkValueView.Collection => VisitItems((IEnumerable)original, (IEnumerable)copy, pair.Member),
             _ => false,
         };
     }

@@ -54,7 +54,7 @@ internal sealed class GrainTags(TagRules rules) : IConfigureGrainContextProvider
             return kept.Tag;
         }
 
-        return ContextProbe.TryComputeFromKey(rule, grain.GrainId, out var tag) ? tag : null;
+        return RequestContextProbe.TryComputeFromKey(rule, grain.GrainId, out var tag) ? tag : null;
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ internal sealed class GrainTags(TagRules rules) : IConfigureGrainContextProvider
             return true;
         }
 
-        if (rules.Find(grain.Type) is not { } rule || ContextProbe.TryComputeFromKey(rule, grain, out _))
+        if (rules.Find(grain.Type) is not { } rule || RequestContextProbe.TryComputeFromKey(rule, grain, out _))
         {
             return false;
         }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Takes off the grains that require a tag which this silo has lost. Thread-safe.</summary>
-internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mover, Destinations destinations, SafeLogger<MisplacedGrains> logger)
+internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mover, MigrationTargetSelector destinations, SafeLogger<MisplacedGrains> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly Lock _gate = new();
@@ -22,7 +22,7 @@ internal sealed partial class MisplacedGrains(LocalGrains grains, GrainMover mov
             if (Job is not { IsRunning: true })
             {
                 // The tag may have gone to another silo a moment ago, and gossip may not have spread the change yet.
-                Job = new MoveJob(new MoveRun(mover, grains.All.Where(destinations.IsMisplaced), StayReason.Busy, StayReason.MissingTag), OnEndedAsync);
+                Job = new MoveJob(new GrainMoveLoop(mover, grains.All.Where(destinations.IsMisplaced), StayReason.Busy, StayReason.MissingTag), OnEndedAsync);
             }
 
             return Job;

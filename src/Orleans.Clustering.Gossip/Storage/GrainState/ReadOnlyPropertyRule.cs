@@ -26,7 +26,7 @@ internal static class ReadOnlyPropertyRule
             level = found.SelectMany(PartsOf);
         }
 
-        return held.Contains(value) || Initializers.ValuesOfFields(value).Any(inner => inner == owner || IsHeldCollection(inner));
+        return held.Contains(value) || InitializerInspector.ValuesOfFields(value).Any(inner => inner == owner || IsHeldCollection(inner));
 
         // All empty lists share one array.
         bool IsHeldCollection(object? inner) => inner is IEnumerable and not (Array or string) && held.Contains(inner);
@@ -40,7 +40,7 @@ internal static class ReadOnlyPropertyRule
             return null;
         }
 
-        var blank = Initializers.TryCreate(value.GetType());
+        var blank = InitializerInspector.TryCreate(value.GetType());
         if (value is IEnumerable)
         {
             return blank;
@@ -63,6 +63,6 @@ internal static class ReadOnlyPropertyRule
         IDictionary map => map.Values.Cast<object?>(),
         IList list when !ValueLayout.IsDefault(list) => list.Cast<object?>(),
         _ when value.GetType().IsPrimitive => [],
-        _ => Initializers.ValuesOfFields(value),
+        _ => InitializerInspector.ValuesOfFields(value),
     };
 }

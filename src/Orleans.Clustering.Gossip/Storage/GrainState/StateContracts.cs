@@ -39,9 +39,9 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
             return contract;
         }
 
-        if (ExactWriter.Typed.CanConvert(objectType) && !HasConverter(objectType))
+        if (LosslessJsonConverter.Typed.CanConvert(objectType) && !HasConverter(objectType))
         {
-            contract.Converter = ExactWriter.Typed;
+            contract.Converter = LosslessJsonConverter.Typed;
         }
 
         if (contract is JsonDictionaryContract { DefaultCreator: null })
@@ -51,11 +51,11 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
 
         if (contract is JsonArrayContract array && array.CollectionItemType == typeof(object))
         {
-            array.ItemConverter ??= ExactWriter.Untyped;
+            array.ItemConverter ??= LosslessJsonConverter.Untyped;
         }
         else if (contract is JsonDictionaryContract map && map.DictionaryValueType == typeof(object))
         {
-            map.ItemConverter ??= ExactWriter.Untyped;
+            map.ItemConverter ??= LosslessJsonConverter.Untyped;
         }
 
         return contract;
@@ -80,10 +80,10 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
     protected override IList<JsonProperty> CreateProperties(Type type, MemberSerialization memberSerialization)
     {
         var properties = base.CreateProperties(type, memberSerialization);
-        var initial = TypeOrigin.IsLibrary(type) ? null : Initializers.TryCreate(type);
+        var initial = TypeOrigin.IsLibrary(type) ? null : InitializerInspector.TryCreate(type);
         foreach (var property in properties)
         {
-            if (property.ValueProvider is MemberAccess { CanSet: true } access)
+            if (property.ValueProvider is StateValueProvider { CanSet: true } access)
             {
                 FollowInitializer(property, access, initial);
             }
@@ -103,7 +103,7 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
         }
 
         var backing = owner.Find(member.Name);
-        var access = new MemberAccess(property, member, backing, isForReading);
+        var access = new StateValueProvider(property, member, backing, isForReading);
         var writesDefault = WritesDefault(property, type);
         property.Readable |= backing is { HasId: true };
         property.Writable = access.CanSet;
@@ -111,7 +111,7 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
         property.ObjectCreationHandling = access.KeepsInitializer ? ObjectCreationHandling.Auto : ObjectCreationHandling.Replace;
         if (type == typeof(object) && !isForReading)
         {
-            property.Converter ??= ExactWriter.Untyped;
+            property.Converter ??= LosslessJsonConverter.Untyped;
         }
 
         if (access.CanSet)
@@ -150,7 +150,7 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
     /// <param name="property">The member.</param>
     /// <param name="access">Its access.</param>
     /// <param name="owner">A new object of its class, or null if that needs arguments.</param>
-    private static void FollowInitializer(JsonProperty property, MemberAccess access, object? owner)
+    private static void FollowInitializer(JsonProperty property, StateValueProvider access, object? owner)
     {
         var backing = owner is null ? null : access.Backing;
         var initial = backing?.Get(owner!);
@@ -160,7 +160,7 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
             access.OmitsInitialDefault = backing is not null && property.DefaultValueHandling == DefaultValueHandling.Include;
             property.DefaultValueHandling = DefaultValueHandling.Ignore;
         }
-        else if (owner is not null && Initializers.HasUnstoredParts(owner, initial))
+        else if (owner is not null && InitializerInspector.HasUnstoredParts(owner, initial))
         {
             access.HasUnstoredParts = true;
             property.ObjectCreationHandling = ObjectCreationHandling.Auto;
@@ -174,7 +174,7 @@ internal sealed class StateContracts(JsonSerializerSettings silo, bool isForRead
             contract.OnDeserializedCallbacks.Clear();
         }
 
-        var settable = (contract as JsonObjectContract)?.Properties.Select(static property => property.ValueProvider).OfType<MemberAccess>()
+        var settable = (contract as JsonObjectContract)?.Properties.Select(static property => property.ValueProvider).OfType<StateValueProvider>()
             .Where(static access => access.CanSet).ToLookup(static access => IsPlain(access.Backing));
         if (settable?.Count == 2)
         {

@@ -78,7 +78,7 @@ internal sealed class StateJson(JsonSerializerSettings settings) : IPooledObject
     }
 
     /// <summary>
-    /// Newtonsoft.Json turns each text that looks like a time into a <see cref="DateTime"/>, even where <see cref="ExactWriter"/> has named its type.
+    /// Newtonsoft.Json turns each text that looks like a time into a <see cref="DateTime"/>, even where <see cref="LosslessJsonConverter"/> has named its type.
     /// </summary>
     private sealed class TypedValueReader(TextReader text) : JsonTextReader(text)
     {

@@ -14,7 +14,7 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
 {
     private volatile Directions _directions = new(silo);
 
-    private Directions Current => _directions.Generation == HotReload.Generation ? _directions : _directions = new(silo);
+    private Directions Current => _directions.Generation == HotReloadHandler.Generation ? _directions : _directions = new(silo);
 
     /// <exception cref="PayloadException">The state would not return equal.</exception>
     public BinaryData Serialize<T>(T? input)
@@ -47,7 +47,7 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
 
         PayloadException? Validate(StateJson reader)
         {
-            var check = new CopyCheck(typeof(T), current.Rules, bytes => reader.Read<T>(bytes), () => current.Writer.Write(state));
+            var check = new RoundTripCheck(typeof(T), current.Rules, bytes => reader.Read<T>(bytes), () => current.Writer.Write(state));
             return check.Validate(state, written, static difference => Describe(difference, typeof(T)));
         }
     }
@@ -76,7 +76,7 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
             var binder = new SequenceBinder(silo.SerializationBinder);
             var names = new TypeNameCache(binder, silo.TypeNameAssemblyFormatHandling);
             Rules = new() { IsConverted = contracts.IsConverted, StateOf = static layout => layout.StateForGrains };
-            Plain = new(new StateShapes(contracts, binder).Examine);
+            Plain = new(new StateContractProofs(contracts, binder).Examine);
             Writer = new(new(silo)
             {
                 ContractResolver = contracts,
@@ -93,11 +93,11 @@ internal sealed class StateSerializer(JsonSerializerSettings silo) : IGrainStora
             });
         }
 
-        public int Generation { get; } = HotReload.Generation;
+        public int Generation { get; } = HotReloadHandler.Generation;
 
         public ComparisonRules Rules { get; }
 
-        public PlainValues Plain { get; }
+        public RoundTripExemption Plain { get; }
 
         public StateJson Writer { get; }
 

@@ -14,10 +14,10 @@ public sealed partial class GossipReminderCopy
     private const int WritesAtOnce = 16;
 
     private readonly IServiceProvider _services;
-    private readonly ReminderChanges _changes;
+    private readonly ReminderCopyPlan _changes;
     private readonly IReminderTable _target;
 
-    private GossipReminderCopy(IServiceProvider services, ReminderChanges changes, IReminderTable target)
+    private GossipReminderCopy(IServiceProvider services, ReminderCopyPlan changes, IReminderTable target)
     {
         _services = services;
         _changes = changes;
@@ -76,7 +76,7 @@ public sealed partial class GossipReminderCopy
         }
 
         var isTargetInUse = tables.IsInUse(to);
-        return new(services, ReminderChanges.Between(reminders, existing, isTargetInUse), target)
+        return new(services, ReminderCopyPlan.Between(reminders, existing, isTargetInUse), target)
         {
             From = from,
             To = to,

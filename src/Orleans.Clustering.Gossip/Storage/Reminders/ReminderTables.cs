@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Opens the reminder tables of a running silo, including the one that Orleans has not started, and knows which are in use.</summary>
-internal sealed class ReminderTables(IServiceProvider services, ReminderChoice choice)
+internal sealed class ReminderTables(IServiceProvider services, ReminderProviderLookup choice)
 {
     /// <summary>Some providers retry their start for ever.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
@@ -24,13 +24,13 @@ internal sealed class ReminderTables(IServiceProvider services, ReminderChoice c
         return home == ReminderHome.GossipStore ? OpenStore() : await OpenDatabaseAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Whether a living silo may keep its reminders there. A silo that gossip does not reach may use either place.</summary>
+    /// <summary>Whether a live silo may keep its reminders there. A silo that gossip does not reach may use either place.</summary>
     public bool IsInUse(ReminderHome home)
     {
         var members = services.GetRequiredService<GossipNode>().View.Present.ToLookup(SiloAddressMetadata.SiloOf);
         var silos = services.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatuses(onlyActive: false);
         var living = silos.Where(static silo => silo.Value != SiloStatus.Dead);
-        return !living.All(silo => members[silo.Key].Any(member => ReminderChoice.UsesOtherThan(home, member)));
+        return !living.All(silo => members[silo.Key].Any(member => ReminderProviderLookup.UsesOtherThan(home, member)));
     }
 
     private GossipReminderTable OpenStore()

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Clustering.Gossip;
 
 /// <summary>Warns if one reminder provider takes the place of another. Orleans uses the last in silence, and code comes after configuration.</summary>
-internal sealed partial class ReplacedRemindersWarning(ReminderChoice choice, IServiceProvider services, SafeLogger<ReplacedRemindersWarning> logger)
+internal sealed partial class ReplacedRemindersWarning(ReminderProviderLookup choice, IServiceProvider services, SafeLogger<ReplacedRemindersWarning> logger)
     : IConfigurationValidator
 {
     private const string Key = "Orleans:Reminders:ProviderType";

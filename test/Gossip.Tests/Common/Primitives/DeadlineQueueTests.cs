@@ -42,5 +42,5 @@ public sealed class DeadlineQueueTests
         }
     }
 
-    private sealed class Item : Expiring;
+    private sealed class Item : DeadlineQueueNode;
 }

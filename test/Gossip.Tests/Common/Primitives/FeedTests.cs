@@ -8,7 +8,7 @@ public sealed class FeedTests
     [Fact]
     public void Only_a_higher_version_wakes_the_readers()
     {
-        var feed = new Feed<long>(4);
+        var feed = new ObservableValue<long>(4);
         Assert.True(feed.Read(out _, out var next));
 
         feed.Advance(3);
@@ -22,7 +22,7 @@ public sealed class FeedTests
     [Fact]
     public async Task Slow_reader_skips_values_but_gets_the_last_one()
     {
-        var feed = new Feed<long>(1);
+        var feed = new ObservableValue<long>(1);
         await using var reader = feed.ReadAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
         Assert.True(await reader.MoveNextAsync());
 

@@ -50,7 +50,7 @@ public sealed class UntrustedTextTests
     public void Remote_error_that_its_sender_did_not_clean_is_cleaned()
     {
         var utf8 = System.Text.Encoding.UTF8.GetBytes(Nasty);
-        Assert.Equal(Clean, StreamEnd.FromWire((int)StreamAbortReason.Aborted, utf8).Text);
+        Assert.Equal(Clean, StreamTermination.FromWire((int)StreamAbortReason.Aborted, utf8).Text);
         Assert.Equal(
             $"x: Refused ({Clean})",
             SendResult.Describe(default, SendOutcome.Refused, Nasty).Replace($"{default(NodeInstance)}", "x", StringComparison.Ordinal));

@@ -25,7 +25,7 @@ internal sealed record DeclaredFormat(Func<RandomValues, byte[]> Encode, Func<by
             new(r => ProposalFormat.Encode(r.Answer()), b => new ProposalFormat(Values).TryRead(b, out ProposalAnswer v) ? ProposalFormat.Encode(v) : null),
         ["TurnMessage"] = new(r => r.Turn().Encode(), b => TurnMessage.TryRead(b, out var v) ? v.Encode() : null),
         ["ReplicaIdentity"] = new(r => r.Identity().Encode(), b => ReplicaIdentity.TryRead(b, out var v) ? v.Encode() : null),
-        ["PaxosAnnouncement"] = new(r => r.Notice().Encode(), b => PaxosAnnouncement.Read(b)?.Encode()),
+        ["PaxosAnnouncement"] = new(r => r.Announcement().Encode(), b => PaxosAnnouncement.Read(b)?.Encode()),
         ["Batch"] = new(r => r.Batch().Encoded.ToArray(), b => Batch.TryRead(b, out var v) ? With(v.Encoded, v.Inherited?.Bytes, v.Forgotten) : null),
         ["RegisterValue"] =
             new(r => r.Value().Encoded.ToArray(), b => RegisterValue.TryRead(b, Values.States, out var v) ? With(v.Encoded, v.Sessions.Bytes) : null),
@@ -39,7 +39,8 @@ internal sealed record DeclaredFormat(Func<RandomValues, byte[]> Encode, Func<by
         ["CoordinationResult"] =
             new(r => OperationFormat.Encode(r.Result()), b => OperationFormat.TryReadResult(b, out var v) ? OperationFormat.Encode(v) : null),
         ["CoordinationEvent"] = new(r => r.Event().Encode(), b => CoordinationEvent.TryRead(b, out var v) ? v.Encode() : null),
-        ["SavedCoordination"] = new(r => CoordinationFormat.Encode(r.Coordination()), b => CoordinationFormat.TryReadState(b, out var v) ? Describe(v!) : null),
+        ["CoordinationSnapshot"] = new(
+            r => CoordinationFormat.Encode(r.Coordination()), b => CoordinationFormat.TryReadState(b, out var v) ? Describe(v!) : null),
         ["RegisterOrigin"] = new(
             r => OriginIn(CoordinationRow.Write(r.Origin())), b => CoordinationRow.Read(RowWith(b)) is { } v ? CoordinationRow.Write(v) : null),
     };

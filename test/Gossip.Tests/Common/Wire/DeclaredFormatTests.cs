@@ -27,7 +27,7 @@ public class DeclaredFormatTests
     [InlineData("CoordinationChange", "a3c632ac8ed0", "4ad120fe62d7")]
     [InlineData("CoordinationResult", "ffb25298a200", "97ff85a0070d")]
     [InlineData("CoordinationEvent", "92e50e264bb7", "232be971f522")]
-    [InlineData("SavedCoordination", "92574e61951c", "6b91af21e969")]
+    [InlineData("CoordinationSnapshot", "92574e61951c", "6b91af21e969")]
     [InlineData("RegisterOrigin", "782a534d90d5", "e658c662bc14")]
     [Slow]
     public void Random_and_mutated_values_give_the_recorded_bytes(string name, string samples, string mutants)

@@ -140,7 +140,7 @@ internal static class DescribedFormats
     private static byte[] Range(NodeInstance origin, ulong first, byte[] held, byte[] large) =>
         Body((ref writer, field) => BroadcastRange.Write(ref writer, field, new BroadcastRange { Origin = origin, First = first, Held = held, Large = large }));
 
-    private static byte[] Frame(StreamKey key, long offset, StreamEnd? ending) =>
+    private static byte[] Frame(StreamKey key, long offset, StreamTermination? ending) =>
         WireEncoding.Encode(0, (ref WireWriter writer, int _) => StreamFrame.Write(ref writer, key, offset, ending));
 
     /// <summary>A message with an id in its first field. Each further field holds its own number.</summary>

@@ -139,7 +139,7 @@ internal static class GoldenPackets
         where kind is (>= MessageKind.AcceptorRequest and <= MessageKind.Event) or (>= MessageKind.CoordinationRequest and <= MessageKind.CoordinationEvent)
         select (
             $"{kind}",
-            PaxosPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, Cluster, A), kind, A.Generation, new byte[] { 1, 2, 3 }));
+            PaxosPacket.Write(new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Paxos, 0, Cluster, A), kind, A.Generation, new byte[] { 1, 2, 3 }));
 
     /// <summary>The packets of streams.</summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Streams
@@ -149,7 +149,7 @@ internal static class GoldenPackets
             var header = new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Stream, 0, Cluster, A);
             var address = new DeliveryAddress(B, 9);
             var key = new StreamKey(9, IsLocallyOpened: true);
-            var ending = new StreamEnd(StreamAbortReason.Aborted, "no");
+            var ending = new StreamTermination(StreamAbortReason.Aborted, "no");
             yield return (
                 "StreamOpen",
                 StreamPacket.WriteOpen(header, address, UserType, 256 * 1024, compression: 1, new Dictionary<string, string> { ["k"] = "v" }));

@@ -16,8 +16,8 @@ internal sealed class RandomValues(ulong seed)
         0 => (AcceptorRequest)new Prepare(Ballot(), Position()),
         1 => new Accept(Ballot(), Ballot(), Delta(), Bytes()),
         2 => new Query(Position(), Flag()),
-        3 => new Stage(Ballot(), Value()),
-        4 => new Install(Ballot(), Value()),
+        3 => new StageRequest(Ballot(), Value()),
+        4 => new InstallRequest(Ballot(), Value()),
         5 => new RegisterCopyRequest(Flag()),
         _ => new RemoveVoter(Acceptor()),
     }) with
@@ -28,12 +28,12 @@ internal sealed class RandomValues(ulong seed)
         0 => (AcceptorReply)new Promise(Ballot(), Ballot(), Delta(), Maybe(() => new RoundMetadata(Bytes(), Time()))),
         1 => new Accepted(Ballot()),
         2 => new Rejected(Ballot(), Ballot()),
-        3 => new NeedsBase(Ballot(), Position()),
-        4 => new Report(Ballot(), Position(), Maybe(Delta)) { IsLeaving = Flag() },
-        5 => new Moved(Register(), Voters()),
-        6 => new Absent(Acceptor(), Register(), Maybe(Voters)),
-        7 => new Staged(Position()),
-        8 => new Installed(Register()),
+        3 => new MissingBaseReply(Ballot(), Position()),
+        4 => new QueryReply(Ballot(), Position(), Maybe(Delta)) { IsLeaving = Flag() },
+        5 => new EpochEndedReply(Register(), Voters()),
+        6 => new NoAcceptorReply(Acceptor(), Register(), Maybe(Voters)),
+        7 => new StageReply(Position()),
+        8 => new InstallReply(Register()),
         _ => new RegisterCopy(Register(), Ballot(), Position(), Number(), Time(), Maybe(Voters), Maybe(Value)),
     }) with
     { From = Acceptor(), Tag = Bits() };
@@ -51,15 +51,15 @@ internal sealed class RandomValues(ulong seed)
 
     public Proposal Proposal() => new(Change(), Time(), Flag(), Position(), Id(), Flag() ? Number() : null);
 
-    public ProposalAnswer Answer() => new(new(Instance(), Bits()), (Verdict)(1 + Random.Next(7)), Bytes(), Instance(), Maybe(Delta), Ballot(), Number());
+    public ProposalAnswer Answer() => new(new(Instance(), Bits()), (ProposalStatus)(1 + Random.Next(7)), Bytes(), Instance(), Maybe(Delta), Ballot(), Number());
 
-    public TurnMessage Turn() => new((TurnStep)(1 + Random.Next(3)), new Turn(Instance(), Bits()));
+    public TurnMessage Turn() => new((TurnStep)(1 + Random.Next(3)), new WriteTurn(Instance(), Bits()));
 
     public RegisterOrigin Origin() => new(HistoryId(), Voters());
 
     public ReplicaIdentity Identity() => new(1 + Small(), Id(), Node(), (long)Bits(), Flag(), Id(), Maybe(() => new ReplicaLabel(Text(), Text(), Text())));
 
-    public PaxosAnnouncement Notice() => new()
+    public PaxosAnnouncement Announcement() => new()
     {
         ReplicaId = Random.NextGuid(),
         IsDurable = Flag(),

@@ -60,7 +60,7 @@ public class WireDocumentTests
 
         var shared = PaxosPacket.Write(
             new byte[1024],
-            new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Agreement, 0, 0, GoldenPackets.A),
+            new PacketHeader(PacketHeader.CurrentVersion, PacketKind.Paxos, 0, 0, GoldenPackets.A),
             MessageKind.Proposal,
             1,
             id: 1,
@@ -103,7 +103,7 @@ public class WireDocumentTests
             .. from format in DeclaredFormat.All from _ in Enumerable.Range(0, 200) select (format.Key, format.Value.Encode(random)),
             ("LogRecords", WireEncoding.Encode<AcceptorRecord[]>([random.Record()], RecordFormat.WriteRecords)),
             ("PaxosAnnouncement",
-                (random.Notice() with
+                (random.Announcement() with
                 {
                     IsDamaged = true,
                     IsStopping = true,
@@ -121,8 +121,8 @@ public class WireDocumentTests
             ("TableConflict", new TableConflict(TableAnnouncerTests.Side, TableAnnouncerTests.Side).Encode()),
             ("TableIdTag", WireEncoding.Encode(new TableIdTag(1, 2, 3) { Age = 1 }, TableIdTag.Write)),
             ("ReplicaMetadata", WireEncoding.Encode(ReplicaMetadata.Assumed with { LeftVoters = $"{node}" }, ReplicaMetadata.Write)),
-            ("ReadAnswer", new ReadAnswer(1, default, default) { NeedsRound = true }.Encode()),
-            ("SavedCoordination", WireEncoding.Encode(CoordinationState.Empty with { Clock = new(1), ClockSetAt = 1 }, SavedCoordination.WriteRest)),
+            ("StoreQueryResult", new StoreQueryResult(1, default, default) { NeedsRound = true }.Encode()),
+            ("CoordinationSnapshot", WireEncoding.Encode(CoordinationState.Empty with { Clock = new(1), ClockSetAt = 1 }, CoordinationSnapshot.WriteRest)),
             ("CoordinationChange", OperationFormat.Encode(new RaiseVersion(1) { Floor = 2 })),
             ("CoordinationChange",
                 OperationFormat.Encode(new AppendToQueues([new($"{QueueRules.Prefix}a/", new byte[1])], Limit: 1) { Floor = 2, Headroom = 3 })),
@@ -152,7 +152,7 @@ public class WireDocumentTests
             ("CoordinationResult", OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Full, 1) { Share = new(ShareKind.Leases, 2, 3, 4) })),
             ("UsageAnnouncement",
                 new UsageAnnouncement(1, IsLarge: true, new(1, 2, 3, 4, 5, 6, 7)) { BacklogLimit = 1, OldestEvent = 1 }.Encode()),
-            ("StatePiece", WireEncoding.Encode(new StatePiece([], [], BacklogLimit: 1), StatePiece.Write)),
+            ("StateSegment", WireEncoding.Encode(new StateSegment([], [], BacklogLimit: 1), StateSegment.Write)),
             ("CoordinationChange", OperationFormat.Encode(new WriteStore([], []) { SparesOwnEntries = true })),
             ("KeyRequest", new KeyRequest(KeyAction.Install, key.Fingerprint, key).Encode()),
             ("ClientKeyRequest", WireEncoding.Encode(new ClientKeyRequest(GoldenPackets.A, new byte[1]), ClientKeyRequest.Write)),
@@ -184,7 +184,7 @@ public class WireDocumentTests
                 }).ToArray()),
             ("Bundle", Convert.FromHexString("2801" + "B20103C40101")), // the fields that only earlier versions write
             ("SiloNotice", WireEncoding.Encode(new SiloNotice(GoldenPackets.A, IsStopping: true, 1), SiloNotice.Write)),
-            ("LifelineMessage", WireEncoding.Encode(new LifelineMessage(GoldenPackets.A, true, 1, true, true, true), LifelineMessage.Write)),
+            ("LivenessMessage", WireEncoding.Encode(new LivenessMessage(GoldenPackets.A, true, 1, true, true, true), LivenessMessage.Write)),
             ("SilentSilos", WireEncoding.Encode(new SilentSilos([new SilentSilo("a", "b", 1)]), SilentSilos.Write)),
             (Root, WireEncoding.Encode(
                 new ContactSuspicion(GoldenPackets.A),
@@ -215,9 +215,9 @@ public class WireDocumentTests
     {
         var (id, position, bytes) = (Guid.AllBitsSet, new Position(1, default), new byte[1]);
         var (register, acceptor, change) = (new RegisterId(id, 1), new AcceptorId(node, id), new Change(new(new(node, 1), 1), 1, default));
-        var (questions, findings) = (new ReadQueries([new(bytes)]), new Findings([new(bytes)], id, 1, 1, IsSealed: true));
-        var question = new ReadQuestion(ReadKind.Holders, "a") { From = "b", Until = "c", Number = 1, Register = id, WantsKeys = true, Snapshot = 1 };
-        var answer = new ReadAnswer(1, new(1), id)
+        var (questions, findings) = (new ReadQueries([new(bytes)]), new ReadQueryResults([new(bytes)], id, 1, 1, IsSealed: true));
+        var question = new StoreQuery(ReadKind.Holders, "a") { From = "b", Until = "c", Number = 1, Register = id, WantsKeys = true, Snapshot = 1 };
+        var answer = new StoreQueryResult(1, new(1), id)
         {
             Entries = [new("a", PayloadKind.Text, bytes, 1) { QueuedAt = 1 }],
             Changes = [new(1, "a", null)],
@@ -239,18 +239,18 @@ public class WireDocumentTests
             new StateChunk(position, position, 1, bytes, EndsPiece: true),
             new InquiryReply(bytes),
             new HeartbeatReply(HasOvertaken: true, new(1), 2, 3) { HasSlowRounds = true, PromisedRound = 4 },
-            new NeedsBase(Ballot.None, position) { Bases = [position] },
+            new MissingBaseReply(Ballot.None, position) { Bases = [position] },
             new Promise(Ballot.None, Ballot.None, new(position, [], null, position)) { Bases = [position] },
-            new Report(Ballot.None, position, null) { IsCatchingUp = true, Findings = findings },
+            new QueryReply(Ballot.None, position, null) { IsCatchingUp = true, QueryResults = findings },
         ];
         return
         [
             .. requests.Select(request => ("AcceptorRequest", PaxosFormat.Encode(request with { Register = register, To = acceptor, Tag = 1 }))),
             .. replies.Select(reply => ("AcceptorReply", PaxosFormat.Encode(reply with { From = acceptor, Tag = 1 }))),
             ("Proposal", ProposalFormat.Encode(new Proposal(change, new(1), TakeOver: false, position, ReadQueries: questions))),
-            ("ProposalAnswer", ProposalFormat.Encode(new ProposalAnswer(change.Id, Verdict.Decided) { Findings = findings, Height = 1 })),
+            ("ProposalAnswer", ProposalFormat.Encode(new ProposalAnswer(change.Id, ProposalStatus.Decided) { QueryResults = findings, Height = 1 })),
             ("CoordinationInquiry", new CoordinationInquiry(question, [new("a", IsLock: true)]).Encode()),
-            ("ReadAnswer", answer.Encode()),
+            ("StoreQueryResult", answer.Encode()),
             ("ReplicaMetadata", WireEncoding.Encode(
                 new ReplicaMetadata("a", HasTable: true, 1, 1, IsVoter: true, "b", "c", "d", "e", 1, 1), ReplicaMetadata.Write)),
         ];

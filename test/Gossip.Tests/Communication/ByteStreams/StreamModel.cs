@@ -61,7 +61,7 @@ internal sealed class StreamModel
 
         public int Read() => _read;
 
-        public StreamEnd? Ended { get; private set; }
+        public StreamTermination? Ended { get; private set; }
 
         public bool GotEnd { get; private set; }
 

@@ -127,14 +127,14 @@ public sealed class StreamStateTests
         {
             if (step == at)
             {
-                model.Ends[who].State.Abort(StreamEnd.Stopping);
+                model.Ends[who].State.Abort(StreamTermination.Stopping);
             }
 
             model.Step(random);
         }
 
         Assert.True(model.IsOver, $"seed {seed}: it did not end");
-        Assert.Equal(StreamEnd.Stopping, model.Ends[1 - who].Ended);
+        Assert.Equal(StreamTermination.Stopping, model.Ends[1 - who].Ended);
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class StreamStateTests
     public void Answer_is_sent_before_a_reset()
     {
         var state = new StreamState(Window, Window, isAnswerPending: true);
-        state.Abort(StreamEnd.Stopping);
+        state.Abort(StreamTermination.Stopping);
         var answer = state.Next(10, completed: true);
         Assert.Equal(StreamFrameKind.Answer, answer.Kind);
         state.OnSent(answer);
@@ -215,7 +215,7 @@ public sealed class StreamStateTests
     [Fact]
     public void Streams_take_turns_and_urgent_ones_come_first()
     {
-        var schedule = new StreamSchedule<string>();
+        var schedule = new StreamScheduler<string>();
         schedule.Add("a", urgent: false);
         schedule.Add("b", urgent: false);
         schedule.Add("a", urgent: false);

@@ -96,7 +96,7 @@ public sealed class ProxyHandoverTests
     [Real]
     public async Task Redirect_waits_for_a_thread_that_has_chosen_its_route()
     {
-        var (cluster, readers) = (MessagingCluster.Of(1), new Gossip.Topics.RouteReaders());
+        var (cluster, readers) = (MessagingCluster.Of(1), new Gossip.Topics.RouteReferenceCounter());
         var earlier = readers.Enter();
 
         var waiting = readers.WaitAsync(cluster.Clock, Token);

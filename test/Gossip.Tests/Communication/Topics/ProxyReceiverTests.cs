@@ -67,11 +67,11 @@ public sealed class ProxyReceiverTests
     public void Only_the_successor_counts_when_no_more_copies_are_remembered()
     {
         Move();
-        Forward(Former, new string('a', PublicationCopies.Capacity) + "b", 1);
+        Forward(Former, new string('a', PublicationDeduplicator.Capacity) + "b", 1);
         _intake.EndMove(Former);
-        Forward(Successor, "ab", PublicationCopies.Capacity);
+        Forward(Successor, "ab", PublicationDeduplicator.Capacity);
 
-        Assert.Equal(["b"], _delivered.Skip(PublicationCopies.Capacity));
+        Assert.Equal(["b"], _delivered.Skip(PublicationDeduplicator.Capacity));
     }
 
     [Theory]

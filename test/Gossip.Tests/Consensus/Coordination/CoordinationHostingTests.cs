@@ -67,7 +67,7 @@ public sealed class CoordinationHostingTests
         var node = await cluster.AddAsync(cluster.Options(static options => options.Table = new TableOptions()), isSystemClock ? null : new OwnClock(), Token);
         await CoordinationNodes.LockAsync(node);
 
-        Assert.Equal(isSystemClock, node.Coordination.Host!.Agreement.Pump.Clock.Now.BootTicks > 0);
+        Assert.Equal(isSystemClock, node.Coordination.Host!.Register.Pump.Clock.Now.BootTicks > 0);
     }
 
     [Fact]
@@ -103,14 +103,14 @@ public sealed class CoordinationHostingTests
         await using var nodes = await CoordinationNodes.StartAsync(isDurable: true);
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         await Awaiting.UntilAsync(() => nodes[0].Coordination.Host is not null);
-        var store = nodes[0].Coordination.Host!.Agreement.Setup.Acceptor.ReplicaId;
+        var store = nodes[0].Coordination.Host!.Register.Setup.Acceptor.ReplicaId;
         Assert.Equal(nodes[0].TableOrNull!.Agreement.Setup.Acceptor.ReplicaId, store);
         await nodes.KillAsync(nodes[0]);
         Directory.Delete(Path.Combine(nodes.DirectoryOf(0), "coordination"), recursive: true);
 
         var restarted = await nodes.StartVoterAsync(0, isDurable: true);
         Assert.Equal("blue", await CoordinationNodes.GetAsync(restarted, "color"));
-        Assert.NotEqual(store, restarted.Coordination.Host!.Agreement.Setup.Acceptor.ReplicaId);
+        Assert.NotEqual(store, restarted.Coordination.Host!.Register.Setup.Acceptor.ReplicaId);
     }
 
     /// <summary>Some watches begin while the node stops, and read before the watches learn of it.</summary>
@@ -139,7 +139,7 @@ public sealed class CoordinationHostingTests
                     isHalf.SetResult();
                 }
 
-                await foreach (var answer in host.Watches.WatchAsync(static () => new ReadQuestion(ReadKind.Entries), Token))
+                await foreach (var answer in host.Watches.WatchAsync(static () => new StoreQuery(ReadKind.Entries), Token))
                 {
                     Assert.Equal("color", Assert.Single(answer.Entries).Key);
                 }
@@ -151,7 +151,7 @@ public sealed class CoordinationHostingTests
     public async Task Watch_shows_each_new_state()
     {
         await using var nodes = await CoordinationNodes.StartAsync();
-        await using var states = nodes[2].Coordination.WatchAsync(static () => new ReadQuestion(ReadKind.Entries), Token).GetAsyncEnumerator(Token);
+        await using var states = nodes[2].Coordination.WatchAsync(static () => new StoreQuery(ReadKind.Entries), Token).GetAsyncEnumerator(Token);
         Assert.True(await states.MoveNextAsync());
         await CoordinationNodes.SetAsync(nodes[0], "color", "blue");
         while (states.Current.Entries.IsEmpty)

@@ -57,7 +57,7 @@ internal static class CoordinationNodes
         {
             foreach (var node in nodes.Nodes)
             {
-                coordinator = node.CoordinationOrNull?.Host is { } host && await host.Agreement.Pump.InvokeAsync(static (engine, _) => engine.IsLeading, Token)
+                coordinator = node.CoordinationOrNull?.Host is { } host && await host.Register.Pump.InvokeAsync(static (engine, _) => engine.IsLeading, Token)
                     ? node
                     : coordinator;
             }

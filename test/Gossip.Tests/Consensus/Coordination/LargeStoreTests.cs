@@ -86,8 +86,8 @@ public sealed class LargeStoreTests
 
         var spare = await nodes.AddAsync(static options => options.Table = new TableOptions { Founding = TableFounding.Never });
         await Awaiting.UntilAsync(async () => await spare.GetCoordinationStatusAsync(Token) is { HasQuorum: false }
-            && spare.CoordinationOrNull?.Host is { } host && voters.Equals(host.Agreement.Voters)
-            && await host.Agreement.Pump.InvokeAsync((engine, _) => engine.Peers.GetValueOrDefault(survivor.Id)?.Notice is not null, Token));
+            && spare.CoordinationOrNull?.Host is { } host && voters.Equals(host.Register.Voters)
+            && await host.Register.Pump.InvokeAsync((engine, _) => engine.Peers.GetValueOrDefault(survivor.Id)?.Announcement is not null, Token));
         await spare.CoordinationRecovery.RecoverAsync(Token).InTime();
 
         await AssertFilledAsync(spare, 1);
@@ -130,6 +130,6 @@ public sealed class LargeStoreTests
     }
 
     private static async Task<RegisterValue?> AcceptedAsync(GossipNode node) => node.CoordinationOrNull?.Host is { } host
-        ? await host.Agreement.Pump.InvokeAsync(static (engine, _) => engine.Acceptor.Value, Token)
+        ? await host.Register.Pump.InvokeAsync(static (engine, _) => engine.Acceptor.Value, Token)
         : null;
 }

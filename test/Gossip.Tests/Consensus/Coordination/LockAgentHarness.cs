@@ -11,9 +11,9 @@ internal sealed class LockAgentHarness
 
     private readonly LockOutbox _outbox = new();
 
-    public LockAgentHarness() => Agent = new LockAgent(Self, "here", LeaseTime, _outbox);
+    public LockAgentHarness() => Agent = new LockClient(Self, "here", LeaseTime, _outbox);
 
-    public LockAgent Agent { get; private set; }
+    public LockClient Agent { get; private set; }
 
     public CoordinationState State { get; set; } = CoordinationState.Empty;
 
@@ -40,7 +40,7 @@ internal sealed class LockAgentHarness
     public Moment Now => new(Steady, (ulong)(WallTicks / TimeSpan.TicksPerMicrosecond), Steady.Ticks + SleptTicks);
 
     /// <summary>Replaces the agent. Call it before the first request.</summary>
-    public void UseLeaseTime(TimeSpan leaseTime) => Agent = new LockAgent(Self, "here", leaseTime, _outbox);
+    public void UseLeaseTime(TimeSpan leaseTime) => Agent = new LockClient(Self, "here", leaseTime, _outbox);
 
     public long Request(string name, double patience = 1000)
     {

@@ -15,7 +15,7 @@ public sealed class LockStoreMaintenanceTests
     private CoordinationState _state = CoordinationState.Empty;
     private Instant _now = Instant.Zero + TimeSpan.FromHours(1);
 
-    public LockStoreMaintenanceTests() => _counts.OnBecameCoordinator(_now, note: null);
+    public LockStoreMaintenanceTests() => _counts.OnBecameCoordinator(_now, metadata: null);
 
     [Fact]
     public void Lease_ends_after_its_full_time_without_a_renewal()
@@ -50,7 +50,7 @@ public sealed class LockStoreMaintenanceTests
     {
         Open(1);
         Look(9);
-        _counts.OnBecameCoordinator(_now, note: null);
+        _counts.OnBecameCoordinator(_now, metadata: null);
 
         Look(9.7);
         Assert.Single(_state.Locks.Leases);
@@ -145,7 +145,7 @@ public sealed class LockStoreMaintenanceTests
     {
         Set("a", 200);
         Look(150.9);
-        _counts.OnBecameCoordinator(_now, note: null);
+        _counts.OnBecameCoordinator(_now, metadata: null);
 
         Look(49);
         Assert.Single(_state.List(""));
@@ -188,9 +188,9 @@ public sealed class LockStoreMaintenanceTests
     public void Successor_grants_locks_after_a_lease_time_with_one_coordinator()
     {
         _state = (CoordinationState)CoordinationState.Empty.Apply(CoordinationState.Empty.CreateSuccessorChange(7).Span, out _);
-        _counts.OnBecameCoordinator(_now, note: null);
+        _counts.OnBecameCoordinator(_now, metadata: null);
         Look(8);
-        _counts.OnBecameCoordinator(_now, note: null);
+        _counts.OnBecameCoordinator(_now, metadata: null);
 
         Look(9.7);
         Assert.True(_state.Locks.IsPaused);
@@ -290,7 +290,7 @@ public sealed class LockStoreMaintenanceTests
 
     private void HandOver(double secondsWithoutCoordinator)
     {
-        var note = new RoundMetadata(_counts.CreateNote(_now), TimeSpan.FromSeconds(secondsWithoutCoordinator));
+        var note = new RoundMetadata(_counts.CreateRoundMetadata(_now), TimeSpan.FromSeconds(secondsWithoutCoordinator));
         _now += note.Age;
         _counts.OnBecameCoordinator(_now, note);
     }

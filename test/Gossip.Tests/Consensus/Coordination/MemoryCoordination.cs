@@ -115,7 +115,7 @@ internal sealed class MemoryNode : ICoordination
         }
     }
 
-    public ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken)
+    public ValueTask<StoreQueryResult> ReadAsync(StoreQuery question, CancellationToken cancellationToken)
     {
         var state = question.State ?? _cluster.State;
         var answer = question.Answer(state, Guid.Empty);
@@ -140,7 +140,7 @@ internal sealed class MemoryNode : ICoordination
         return ValueTask.FromResult(_cluster.Apply(append with { Floor = 1 }));
     }
 
-    public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<StoreQueryResult> WatchAsync(Func<StoreQuery> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (true)
         {

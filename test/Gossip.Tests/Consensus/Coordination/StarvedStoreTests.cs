@@ -66,7 +66,7 @@ public sealed class StarvedStoreTests
                 StarvedPool.WaitUntil(() => Announced(node, UsageAnnouncement.MetadataKey) != usage);
             }
 
-            StarvedPool.WaitUntil(() => Announced(node, NodeCoordination.Role.Keys.Notice) is not null);
+            StarvedPool.WaitUntil(() => Announced(node, NodeCoordination.Role.Keys.Announcement) is not null);
         });
     }
 
@@ -98,7 +98,7 @@ public sealed class StarvedStoreTests
         {
             var held = node.Locks.TryAcquire("job", Patience)!;
             using var derived = CancellationTokenSource.CreateLinkedTokenSource(held.Lost);
-            node.Coordination.Host!.Agreement.Pump.Stop();
+            node.Coordination.Host!.Register.Pump.Stop();
             StarvedPool.WaitUntil(() => derived.IsCancellationRequested);
         });
     }
@@ -178,7 +178,7 @@ public sealed class StarvedStoreTests
         await using var cluster = NewCluster();
         var node = await AddVoterAsync(cluster);
         await node.Store.SetAsync("key", "value", cancellationToken: Token);
-        var state = node.Coordination.Host!.Agreement.Held!.State;
+        var state = node.Coordination.Host!.Register.Held!.State;
         var file = cluster.DirectoryOf("copy.backup");
 
         await StarvedPool.DuringAsync(() =>

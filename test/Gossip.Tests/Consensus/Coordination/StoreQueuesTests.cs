@@ -139,7 +139,7 @@ public sealed class StoreQueuesTests
         {
             var first = await AppendAsync(old, "a", "first");
             await AppendAsync(old, "a", "second");
-            var copy = new QueuedCopy(first, QueuedAt: 1, "rest of the first"u8.ToArray());
+            var copy = new RequeuedEntry(first, QueuedAt: 1, "rest of the first"u8.ToArray());
             await old.RunAsync(old["a"].Store.Queues.AppendAsync(new([new(Queue, copy.Encode())], MiB), Token), Token);
             await old.RunAsync(old["a"].Store.ExportAsync(backup, cancellationToken: Token), Token);
         }

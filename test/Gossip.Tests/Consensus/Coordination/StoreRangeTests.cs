@@ -11,7 +11,7 @@ public sealed class StoreRangeTests
 
     [Fact]
     public void Question_without_an_end_has_only_the_released_fields() =>
-        Assert.Equal("080112016b1a00", Convert.ToHexStringLower(new ReadQuestion(ReadKind.Entry, "k").Encode()));
+        Assert.Equal("080112016b1a00", Convert.ToHexStringLower(new StoreQuery(ReadKind.Entry, "k").Encode()));
 
     [Fact]
     public async Task Range_has_its_keys_over_several_pages()

@@ -53,7 +53,7 @@ internal sealed class LonelyEngine
     /// <summary>A member that is here and belongs to the register.</summary>
     public static PaxosPeer Here(int node, int store = 1, Configuration? tells = null, HistoryId? historyId = null) =>
         Peer(Founder(node, Listed(3), replica: store)) is var peer
-            ? peer with { Notice = peer.Notice! with { HistoryId = historyId ?? HistoryId, Configuration = tells } }
+            ? peer with { Announcement = peer.Announcement! with { HistoryId = historyId ?? HistoryId, Configuration = tells } }
             : peer;
 
     public static PaxosPeer Gone(int node) => Here(node) with { Presence = PeerPresence.Dead };
@@ -119,5 +119,6 @@ internal sealed class LonelyEngine
         return _ticket;
     }
 
-    private static PaxosPeer InMemory(PaxosPeer peer) => peer with { Notice = peer.Notice is { } notice ? notice with { IsDurable = false } : null };
+    private static PaxosPeer InMemory(PaxosPeer peer) =>
+        peer with { Announcement = peer.Announcement is { } announcement ? announcement with { IsDurable = false } : null };
 }

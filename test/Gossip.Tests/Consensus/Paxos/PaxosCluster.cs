@@ -36,7 +36,7 @@ internal sealed class PaxosCluster
 
         foreach (var id in Ids[..seats])
         {
-            _acceptors[id].Handle(new Install(Ballot.None, Opening) { Register = Opening.GetRegisterId(default), To = id }, out _);
+            _acceptors[id].Handle(new InstallRequest(Ballot.None, Opening) { Register = Opening.GetRegisterId(default), To = id }, out _);
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class PaxosCluster
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if (Submit(proposer, change) is { Verdict: Verdict.Decided, Value: not null } settled)
+            if (Submit(proposer, change) is { Status: ProposalStatus.Decided, Value: not null } settled)
             {
                 return settled;
             }

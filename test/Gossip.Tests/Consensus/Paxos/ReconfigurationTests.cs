@@ -64,7 +64,7 @@ public sealed class ReconfigurationTests
     {
         var proposer = _cluster.Proposer(10);
         Submit(proposer, "a");
-        _cluster.Loses = request => request is Stage;
+        _cluster.Loses = request => request is StageRequest;
         Reconfigure(proposer, _cluster.Ids[..3]);
         Assert.Empty(_cluster.Reconfigured);
 
@@ -96,14 +96,14 @@ public sealed class ReconfigurationTests
         _cluster = new PaxosCluster(acceptors: 4, seats: 3);
         var first = _cluster.Proposer(10);
         Submit(first, "a");
-        _cluster.Loses = request => request is Install;
+        _cluster.Loses = request => request is InstallRequest;
         Reconfigure(first, _cluster.Ids[1..4]);
         Assert.Equal(1, first.Register.Epoch);
         Assert.True(_cluster[1].Value!.NextConfiguration is not null && _cluster[3].Value is null);
 
         _cluster.Loses = _ => false;
         var second = _cluster.Proposer(11);
-        Assert.Equal(Verdict.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Verdict);
+        Assert.Equal(ProposalStatus.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Status);
         Assert.Equal("a b", PaxosCluster.Text(second.Chosen));
         Assert.Equal((2, "a b"), (second.Register.Epoch, PaxosCluster.Text(second.Chosen)));
     }
@@ -114,14 +114,14 @@ public sealed class ReconfigurationTests
         _cluster = new PaxosCluster(acceptors: 4, seats: 3);
         var first = _cluster.Proposer(10);
         Submit(first, "a");
-        _cluster.Loses = request => request is Install && request.To == _cluster.Ids[3];
+        _cluster.Loses = request => request is InstallRequest && request.To == _cluster.Ids[3];
 
         Reconfigure(first, [_cluster.Ids[3]]);
 
         Assert.Equal(1, _cluster[0].Register.Epoch);
         _cluster.Loses = _ => false;
         var second = _cluster.Proposer(11);
-        Assert.Equal(Verdict.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Verdict);
+        Assert.Equal(ProposalStatus.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Status);
         Assert.Equal("a b", PaxosCluster.Text(second.Chosen));
         Assert.Equal(2, _cluster[0].Register.Epoch);
     }
@@ -131,7 +131,7 @@ public sealed class ReconfigurationTests
     {
         var (_, second) = SealAndInstall(only: 1);
 
-        Assert.Equal(Verdict.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Verdict);
+        Assert.Equal(ProposalStatus.Decided, _cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Status);
         Assert.Equal("a b", PaxosCluster.Text(second.Chosen));
         Assert.Equal("a b", PaxosCluster.Text(_cluster[3].Value));
     }
@@ -151,7 +151,7 @@ public sealed class ReconfigurationTests
         _cluster.Run();
         _cluster.Pass(PaxosCluster.Timing.ResendInterval * 4);
 
-        Assert.Equal(Verdict.Decided, _cluster.Settled.Find(settled => settled.Ticket == new Ticket(100)).Verdict);
+        Assert.Equal(ProposalStatus.Decided, _cluster.Settled.Find(settled => settled.Ticket == new Ticket(100)).Status);
         Assert.Equal((2, "a b"), (third.Register.Epoch, PaxosCluster.Text(third.Chosen)));
     }
 
@@ -188,7 +188,7 @@ public sealed class ReconfigurationTests
         Assert.All(rivals, rival => Assert.Equal(1, rival.Register.Epoch));
         Assert.Equal(rivals[0].Register, rivals[1].Register);
         Assert.Equal(_cluster.Ids, rivals[0].Configuration!.Acceptors);
-        Assert.Equal(Verdict.Decided, _cluster.Submit(rivals[1], PaxosCluster.Change(11, 1, "a")).Verdict);
+        Assert.Equal(ProposalStatus.Decided, _cluster.Submit(rivals[1], PaxosCluster.Change(11, 1, "a")).Status);
         Assert.All(_cluster.Ids, (_, i) => Assert.Equal(rivals[0].Register, _cluster[i].Register));
     }
 
@@ -257,7 +257,7 @@ public sealed class ReconfigurationTests
         _cluster = new PaxosCluster(acceptors: 4, seats: 3);
         var first = _cluster.Proposer(10);
         Submit(first, "a");
-        _cluster.Loses = request => request is Install && request.To != _cluster.Ids[only];
+        _cluster.Loses = request => request is InstallRequest && request.To != _cluster.Ids[only];
         Reconfigure(first, _cluster.Ids[1..4]);
         Assert.Equal(2, _cluster[only].Register.Epoch);
         _cluster.Loses = _ => false;
@@ -271,5 +271,5 @@ public sealed class ReconfigurationTests
     }
 
     private void Submit(Proposer proposer, string text) =>
-        Assert.Equal(Verdict.Decided, _cluster.Submit(proposer, PaxosCluster.Change(10, ++_sequence, text)).Verdict);
+        Assert.Equal(ProposalStatus.Decided, _cluster.Submit(proposer, PaxosCluster.Change(10, ++_sequence, text)).Status);
 }

@@ -96,7 +96,7 @@ public sealed class RecoveryTests
                 Position.None,
                 parent.Incarnation));
 
-        Assert.Equal(Verdict.NotLeader, Assert.Single(answers).Verdict);
+        Assert.Equal(ProposalStatus.NotLeader, Assert.Single(answers).Status);
         Assert.Equal("a b", _cluster.Keys(2));
         Assert.Equal("a b", _cluster.Keys(1));
     }
@@ -229,7 +229,7 @@ public sealed class RecoveryTests
         Assert.Empty(engine.Outbox.Surveys); // it is asked what there is
 
         static PaxosPeer Lost(int node) =>
-            LonelyEngine.Here(node, store: 2) is var peer ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 1 } } : peer;
+            LonelyEngine.Here(node, store: 2) is var peer ? peer with { Announcement = peer.Announcement! with { LostStorageEpoch = 1 } } : peer;
     }
 
     [Fact]
@@ -254,11 +254,11 @@ public sealed class RecoveryTests
         var engine = new LonelyEngine(2);
         engine.Wait(60);
 
-        engine.Hears(LonelyEngine.Here(0) with { Notice = null }, LonelyEngine.Gone(1));
+        engine.Hears(LonelyEngine.Here(0) with { Announcement = null }, LonelyEngine.Gone(1));
         Assert.Contains("has not opened its storage yet", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
         Assert.DoesNotContain("recover", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
 
-        engine.Hears(LonelyEngine.Gone(0) with { Notice = null }, LonelyEngine.Gone(1));
+        engine.Hears(LonelyEngine.Gone(0) with { Announcement = null }, LonelyEngine.Gone(1));
         Assert.Contains("recover the table", engine.Engine.Diagnosis.DescribeUnavailability(engine.Now), StringComparison.Ordinal);
     }
 
@@ -271,7 +271,7 @@ public sealed class RecoveryTests
         _cluster.Run(5);
         Assert.NotNull(_cluster.Read(4));
 
-        client.Engine.OnPeers(_cluster.Now, [client.Heard[0] with { Notice = null }]);
+        client.Engine.OnPeers(_cluster.Now, [client.Heard[0] with { Announcement = null }]);
 
         Assert.Contains(
             "cannot reach any member",

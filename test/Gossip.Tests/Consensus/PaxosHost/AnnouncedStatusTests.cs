@@ -16,7 +16,7 @@ public sealed class AnnouncedStatusTests
     public void Recovery_is_advised_only_when_no_running_voter_may_complete_the_majority(MemberState silentVoter, bool isAdvised)
     {
         var local = Member(3, MemberState.Alive, isLocal: true);
-        var serving = Member(0, MemberState.Alive, LonelyEngine.Here(0, tells: LonelyEngine.Seats).Notice);
+        var serving = Member(0, MemberState.Alive, LonelyEngine.Here(0, tells: LonelyEngine.Seats).Announcement);
         var view = new ClusterView(1, local, [serving, Member(1, silentVoter), Member(2, MemberState.Dead), local]);
 
         var status = AnnouncedStatus.Read(NodeCoordination.Role, view, expected: null)!;
@@ -25,7 +25,7 @@ public sealed class AnnouncedStatusTests
         Assert.Equal(isAdvised, status.Diagnosis.Contains("`gossip table recover`", StringComparison.Ordinal));
     }
 
-    private static ClusterMember Member(int node, MemberState state, PaxosAnnouncement? notice = null, bool isLocal = false) => new()
+    private static ClusterMember Member(int node, MemberState state, PaxosAnnouncement? announcement = null, bool isLocal = false) => new()
     {
         Instance = new NodeInstance(LonelyEngine.Here(node).Id, 1),
         Address = new IPEndPoint(IPAddress.Loopback, 1 + node),
@@ -33,6 +33,6 @@ public sealed class AnnouncedStatusTests
         Incarnation = 0,
         IsLocal = isLocal,
         SystemMetadata = MetadataMap.Empty.With(
-            notice is null ? [] : [MetadataEntry.Create(MetadataKind.System, NodeCoordination.Role.Keys.Notice, notice.Encode(), 1)]),
+            announcement is null ? [] : [MetadataEntry.Create(MetadataKind.System, NodeCoordination.Role.Keys.Announcement, announcement.Encode(), 1)]),
     };
 }

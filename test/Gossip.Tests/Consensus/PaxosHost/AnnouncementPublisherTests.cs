@@ -17,7 +17,7 @@ public sealed class AnnouncementPublisherTests
         var refusals = 0;
         using var stop = new CancellationTokenSource();
         var publisher = new AnnouncementPublisher(new RegisterGossipKeys("notice", "height"), facts, _ => refusals++, stop.Token);
-        publisher.SetNotice(new PaxosAnnouncement { ReplicaId = Guid.AllBitsSet }, height: -1);
+        publisher.SetAnnouncement(new PaxosAnnouncement { ReplicaId = Guid.AllBitsSet }, height: -1);
         await Awaiting.UntilAsync(() => AfterAWhile() && facts.Refused > 2);
         Assert.Equal(1, refusals); // it is reported once
         facts.HasRoom = true;

@@ -70,7 +70,7 @@ public sealed class BothRegistersTests
     public async Task Voter_that_is_opening_the_lock_store_blocks_its_recovery_unless_its_directory_is_new()
     {
         await using var cluster = await LoseMajorityAsync();
-        var (survivor, store) = (cluster["a"], cluster["b"].Coordination.Host!.Agreement.Setup.Acceptor.ReplicaId);
+        var (survivor, store) = (cluster["a"], cluster["b"].Coordination.Host!.Register.Setup.Acceptor.ReplicaId);
         await cluster.KillAsync("b");
         await cluster.KillAsync("c");
         await cluster.UntilAsync(() => !survivor.View.Find(cluster.IdOf("c"))!.IsPresent, cancellationToken: Token);
@@ -79,7 +79,7 @@ public sealed class BothRegistersTests
         // A voter that replays its lock store announces only its store for the table.
         await cluster.AddAsync("b", static options => options.Table = null, Token);
         await AnnounceAsync(cluster, "b", NodeTable.Role, new PaxosAnnouncement { ReplicaId = store, OffersVote = true, IsDurable = true });
-        await UntilEngineAsync(cluster, engine => engine.Peers.GetValueOrDefault(cluster.IdOf("b")) is { IsPresent: true, Notice: null });
+        await UntilEngineAsync(cluster, engine => engine.Peers.GetValueOrDefault(cluster.IdOf("b")) is { IsPresent: true, Announcement: null });
         var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(survivor.CoordinationRecovery.RecoverAsync(Token), Token));
         Assert.Contains("is still opening the store", refusal.Message, StringComparison.Ordinal);
 
@@ -94,8 +94,8 @@ public sealed class BothRegistersTests
         var ordinal = 0;
         foreach (var name in new[] { "b", "c", "b" })
         {
-            var notice = new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), HistoryId = new HistoryId(Guid.NewGuid(), Guid.NewGuid(), ++ordinal) };
-            await AnnounceAsync(cluster, name, NodeCoordination.Role, notice);
+            var announcement = new PaxosAnnouncement { ReplicaId = Guid.NewGuid(), HistoryId = new HistoryId(Guid.NewGuid(), Guid.NewGuid(), ++ordinal) };
+            await AnnounceAsync(cluster, name, NodeCoordination.Role, announcement);
 
             var refusal = await Assert.ThrowsAsync<TableRecoveryException>(() => cluster.RunAsync(cluster["a"].RecoverAsync(Token), Token));
             Assert.Contains($"{cluster[name].View.Local.Endpoint}", refusal.Message, StringComparison.Ordinal);
@@ -103,19 +103,20 @@ public sealed class BothRegistersTests
     }
 
     /// <summary>Announces a notice in a node's name, and waits until "a" has it.</summary>
-    private static async Task AnnounceAsync(GossipTestCluster cluster, string name, RegisterRole role, PaxosAnnouncement notice)
+    private static async Task AnnounceAsync(GossipTestCluster cluster, string name, RegisterRole role, PaxosAnnouncement announcement)
     {
-        await cluster.RunAsync(cluster[name].Context.AnnounceAsync(role.Keys.Notice, notice.Encode(), Token), Token);
+        await cluster.RunAsync(cluster[name].Context.AnnounceAsync(role.Keys.Announcement, announcement.Encode(), Token), Token);
         await cluster.UntilAsync(
             () => new PeerDirectory(role.Keys).Read(cluster["a"].View)
-                .Any(peer => peer.IsPresent && peer.Notice is { } read && (read.ReplicaId, read.HistoryId) == (notice.ReplicaId, notice.HistoryId)),
+                .Any(peer => peer.IsPresent && peer.Announcement is { } read
+                    && (read.ReplicaId, read.HistoryId) == (announcement.ReplicaId, announcement.HistoryId)),
             cancellationToken: Token);
     }
 
     /// <summary>Waits for a state of the lock store's engine on "a".</summary>
     private static async Task UntilEngineAsync(GossipTestCluster cluster, Func<PaxosEngine, bool> condition)
     {
-        while (!await cluster.RunAsync(cluster["a"].Coordination.Host!.Agreement.Pump.InvokeAsync((engine, _) => condition(engine), Token), Token))
+        while (!await cluster.RunAsync(cluster["a"].Coordination.Host!.Register.Pump.InvokeAsync((engine, _) => condition(engine), Token), Token))
         {
             await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(100), Token);
         }

@@ -64,7 +64,7 @@ public sealed class DurableVotersTests
         await Awaiting.UntilAsync(() => second.Coordination.Host is not null);
         await WriteAsync(voter);
         await AwaitCopyAsync(voter.TableOrNull!.Agreement, second.TableOrNull!.Agreement);
-        await AwaitCopyAsync(voter.Coordination.Host!.Agreement, second.Coordination.Host!.Agreement);
+        await AwaitCopyAsync(voter.Coordination.Host!.Register, second.Coordination.Host!.Register);
         await nodes.KillAsync(voter);
         await nodes.KillAsync(second);
 

@@ -156,7 +156,7 @@ public sealed class NodeVotersTests
         cluster.Cut("c");
         await cluster.AdvanceAsync(Outage, Token);
 
-        await FailStoreAsync(cluster["a"].Coordination.Host!.Agreement);
+        await FailStoreAsync(cluster["a"].Coordination.Host!.Register);
 
         Assert.Equal(HealthStatus.Unhealthy, (await CheckAsync(cluster["a"])).Status);
     }
@@ -179,7 +179,7 @@ public sealed class NodeVotersTests
     {
         var (node, expected) = (cluster[observer], voters.Select(cluster.IdOf).Order().ToList());
         return cluster.UntilAsync(
-            () => Has(node.TableOrNull!.Agreement.Voters) && Has(node.Coordination.Host?.Agreement.Voters), TimeSpan.FromSeconds(30), Token);
+            () => Has(node.TableOrNull!.Agreement.Voters) && Has(node.Coordination.Host?.Register.Voters), TimeSpan.FromSeconds(30), Token);
 
         bool Has(Configuration? actual) => actual?.Acceptors.Select(static voter => voter.Node).SequenceEqual(expected) == true;
     }

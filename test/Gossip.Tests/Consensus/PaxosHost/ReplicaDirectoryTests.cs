@@ -89,7 +89,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         var earlier = Directory.CreateDirectory(_cluster.DirectoryOf("earlier")).FullName;
         File.Copy(Path.Combine(Root, "identity"), Path.Combine(earlier, "identity"));
 
-        Assert.True(Assert.Single(ReplicaDirectory.List(earlier)) is { Note: null, HasTable: true, IsInUse: false });
+        Assert.True(Assert.Single(ReplicaDirectory.List(earlier)) is { Metadata: null, HasTable: true, IsInUse: false });
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class ReplicaDirectoryTests : IAsyncDisposable
         var identity = new ReplicaIdentity(ReplicaIdentity.SmallVersion, Guid.NewGuid(), new NodeId(1), OpenCount: 1, IsOutdated: false, Guid.NewGuid(), null);
         var earlier = new ReplicaDirectory("root", 1, Identity: identity);
         var standby =
-            new ReplicaDirectory("root/replica-2", 2, Identity: identity, Note: new ReplicaMetadata("", HasTable: true, 0, Epoch: 1, IsVoter: false, ""));
+            new ReplicaDirectory("root/replica-2", 2, Identity: identity, Metadata: new ReplicaMetadata("", HasTable: true, 0, Epoch: 1, IsVoter: false, ""));
 
         Assert.Same(earlier, DirectoryRule.Choose(new GossipOptions(), "root", [earlier, standby]));
         var error = Assert.Throws<TableStoreException>(() => DirectoryRule.Choose(new GossipOptions(), "root", [earlier with { IsInUse = true }]));

@@ -27,7 +27,7 @@ public sealed class SnapshotCacheTests
             state = state.Apply(Draw(state, random), out _);
             revision += ReferenceEquals(state, before) ? 0 : 1;
             unread++;
-            if (random.Next(RecentKeys.MaxLength / 4) >= 8 && unread < 2 * RecentKeys.MaxLength)
+            if (random.Next(ChangedKeyList.MaxLength / 4) >= 8 && unread < 2 * ChangedKeyList.MaxLength)
             {
                 continue;
             }

@@ -333,7 +333,7 @@ public sealed class TableClientTests
         await using var cluster = new MemoryTableCluster(new TableOptions { VersionFloor = TableVersionFloor.Clock }, clock);
         Assert.True(await cluster.Client.InsertRowAsync("a", default, default, cancellationToken: Token));
         var first = (await cluster.Client.ReadAllAsync(Token)).Version;
-        Assert.Equal(100 * 24 * 3600 * ClockFloor.PerSecond, first.Number);
+        Assert.Equal(100 * 24 * 3600 * ClockVersionFloor.PerSecond, first.Number);
 
         clock.Advance(TimeSpan.FromDays(1));
         Assert.True(await cluster.Client.InsertRowAsync("b", default, first, cancellationToken: Token));
@@ -346,13 +346,13 @@ public sealed class TableClientTests
     [Fact]
     public void Clock_floor_rises_with_time_up_to_a_limit()
     {
-        Assert.Equal(0, ClockFloor.At(ClockFloor.Origin.AddYears(-1)));
-        Assert.Equal(0, ClockFloor.At(ClockFloor.Origin));
-        Assert.Equal(2, ClockFloor.At(ClockFloor.Origin.AddSeconds(1)));
+        Assert.Equal(0, ClockVersionFloor.At(ClockVersionFloor.Origin.AddYears(-1)));
+        Assert.Equal(0, ClockVersionFloor.At(ClockVersionFloor.Origin));
+        Assert.Equal(2, ClockVersionFloor.At(ClockVersionFloor.Origin.AddSeconds(1)));
         var last = new DateTimeOffset(2054, 10, 10, 0, 0, 0, TimeSpan.Zero);
-        Assert.InRange(ClockFloor.At(last), 1, int.MaxValue - ClockFloor.Headroom - 1);
-        Assert.Equal(1_879_048_191, ClockFloor.At(last.AddDays(1)));
-        Assert.Equal(1_879_048_191, ClockFloor.At(DateTimeOffset.MaxValue));
+        Assert.InRange(ClockVersionFloor.At(last), 1, int.MaxValue - ClockVersionFloor.Headroom - 1);
+        Assert.Equal(1_879_048_191, ClockVersionFloor.At(last.AddDays(1)));
+        Assert.Equal(1_879_048_191, ClockVersionFloor.At(DateTimeOffset.MaxValue));
     }
 
     private static void Insert(MemoryTableCluster cluster, string key) =>

@@ -111,7 +111,7 @@ public sealed class SiloDirectoryTests
         _roster.TakeMembership(new Dictionary<string, MessageHostState> { ["a"] = later });
         var result = new SendResult(new TargetResult(A.Instance, SendOutcome.Left, null), new TargetResult(B.Instance, SendOutcome.Handled, null));
 
-        Assert.Equal(succeeds, global::Gossip.Messaging.GroupRule.WithoutEarlierDeaths(result, [recipient], _roster.Routing).Succeeded);
+        Assert.Equal(succeeds, global::Gossip.Messaging.GroupDeliveryRule.WithoutEarlierDeaths(result, [recipient], _roster.Routing).Succeeded);
     }
 
     private static ClusterMember Silo(char name) => new(TestNodes.Instance(name).Id)

@@ -31,7 +31,7 @@ public sealed class FailFastConnectTests
         await using var silent = LoopbackNode.Start();
         Func<IPEndPoint, CancellationToken, Task>[] dials =
         [
-            static (target, token) => WatchedSocket.ConnectAsync(NodeEndpoint.From(target), isMarked: false, token).AsTask(),
+            static (target, token) => EventLoopSocket.ConnectAsync(NodeEndpoint.From(target), isMarked: false, token).AsTask(),
             static (target, token) => FailFastConnect.ConnectAsync([target.Address], target.Port, token),
         ];
         foreach (var dial in dials)

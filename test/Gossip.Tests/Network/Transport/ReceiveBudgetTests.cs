@@ -17,13 +17,13 @@ public sealed class ReceiveBudgetTests
     {
         var budget = new ReceiveBudget(16 * MiB);
         var rooms = Enumerable.Range(0, 6).Select(static _ => new ReceiveBudget.Reservation()).ToList();
-        Assert.True(budget.TryResize(rooms[0], 8 * MiB, isStranger: true));
-        var stranger = budget.GrowAsync(rooms[1], MiB, isStranger: true);
-        Assert.True(budget.TryResize(rooms[2], 6 * MiB, isStranger: false));
-        var large = budget.GrowAsync(rooms[3], 4 * MiB, isStranger: false);
+        Assert.True(budget.TryResize(rooms[0], 8 * MiB, isUnauthenticated: true));
+        var stranger = budget.GrowAsync(rooms[1], MiB, isUnauthenticated: true);
+        Assert.True(budget.TryResize(rooms[2], 6 * MiB, isUnauthenticated: false));
+        var large = budget.GrowAsync(rooms[3], 4 * MiB, isUnauthenticated: false);
 
-        Assert.False(budget.TryResize(rooms[4], MiB, isStranger: false));
-        Assert.True(budget.TryResize(rooms[5], ReceiveBudget.ModestBytes, isStranger: false));
+        Assert.False(budget.TryResize(rooms[4], MiB, isUnauthenticated: false));
+        Assert.True(budget.TryResize(rooms[5], ReceiveBudget.ModestBytes, isUnauthenticated: false));
         budget.Release(rooms[2]);
         Assert.True(large.IsCompleted);
         Assert.False(stranger.IsCompleted);

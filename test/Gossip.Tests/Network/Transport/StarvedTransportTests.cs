@@ -86,7 +86,7 @@ public sealed class StarvedTransportTests
         Assert.True(WebAddress.TryParse("ws://127.0.0.1/gossip", out var url, out _));
         var peer = NodeEndpoint.From(IPAddress.Loopback, 1) with { Web = url };
         var options = new TransportOptions { BindEndpoint = LoopbackNode.AnyPort, DialTimeout = ShortTimeout };
-        var router = new LinkRouter(static to => new LinkDial(to, NeverOpenAsync), static _ => throw new WebException("The URL was dialled."), options);
+        var router = new LinkRouter(static to => new LazyLink(to, NeverOpenAsync), static _ => throw new WebException("The URL was dialled."), options);
 
         return StarvedPool.DuringAsync(() =>
         {

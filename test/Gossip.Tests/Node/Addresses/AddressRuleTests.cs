@@ -79,7 +79,7 @@ public sealed class AddressRuleTests
         var options = Options("10.20.0.4", initialNodes: 0);
         options.AdvertiseNetwork = "10.9.0.0/16";
 
-        Assert.Equal([IPAddress.Parse(Back)], OwnAddress.FindCandidates(options, Machine));
+        Assert.Equal([IPAddress.Parse(Back)], LocalAddresses.FindCandidates(options, Machine));
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class AddressRuleTests
         var options = Options("10.20.0.4", initialNodes: 0);
         options.AdvertiseNetwork = "10.8.0.0/24";
 
-        var error = Assert.Throws<GossipAddressException>(() => OwnAddress.FindCandidates(options, Machine));
+        var error = Assert.Throws<GossipAddressException>(() => LocalAddresses.FindCandidates(options, Machine));
         Assert.Contains($"'10.8.0.0/24'. Its addresses are: {Front}, {Back}.", error.Message, StringComparison.Ordinal);
     }
 

@@ -64,21 +64,21 @@ public sealed class OwnAddressTests
     {
         var options = new GossipOptions { BindAddress = "0.0.0.0:7000" };
         var error = await Assert.ThrowsAsync<GossipAddressException>(
-            () => OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
+            () => LocalAddresses.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
         Assert.Contains("Set AdvertiseAddress", error.Message, StringComparison.Ordinal);
 
         options.AdvertiseAddress = "node-1";
         Assert.Equal(
             "127.0.1.1:7000",
-            (await OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken)).GetAdvertised(BoundPort).ToString());
+            (await LocalAddresses.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken)).GetAdvertised(BoundPort).ToString());
 
         options.Seeds.Add("node-2"); // as on a machine whose network is not up yet
         error = await Assert.ThrowsAsync<GossipAddressException>(
-            () => OwnAddress.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
+            () => LocalAddresses.ResolveAsync(options, Names, Names, () => [], TestContext.Current.CancellationToken));
         Assert.Contains("AdvertiseAddress 'node-1' is 127.0.1.1", error.Message, StringComparison.Ordinal);
     }
 
-    private static Task<OwnAddress> OfAsync(GossipOptions options) =>
-        OwnAddress.ResolveAsync(
+    private static Task<LocalAddresses> OfAsync(GossipOptions options) =>
+        LocalAddresses.ResolveAsync(
             options, Names, Names, static () => [IPAddress.Parse("2001:db8::1"), IPAddress.Parse("10.0.0.1")], TestContext.Current.CancellationToken);
 }

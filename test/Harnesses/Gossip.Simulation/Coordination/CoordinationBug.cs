@@ -50,6 +50,6 @@ internal class CoordinationBug
     /// <summary>Gets the time until which an operation is repeated.</summary>
     public virtual Instant Deadline(CoordinationChange change, Instant now, Instant deadline) => deadline;
 
-    public virtual void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result) =>
+    public virtual void OnResult(LockClient agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result) =>
         agent.OnResult(now, ticket, result);
 }

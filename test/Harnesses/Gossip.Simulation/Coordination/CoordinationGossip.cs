@@ -17,7 +17,7 @@ internal sealed class CoordinationGossip(CoordinationWorld world, CoordinationNo
         {
             if (other is { IsUp: true, IsPaused: false } && !world.IsCut(other.Index, node.Index))
             {
-                _heard[other.Index] = (new PaxosPeer(other.Id, other.Address, PeerPresence.Present, other.Notice), world.Now);
+                _heard[other.Index] = (new PaxosPeer(other.Id, other.Address, PeerPresence.Present, other.Announcement), world.Now);
             }
 
             if (_heard.TryGetValue(other.Index, out var heard))

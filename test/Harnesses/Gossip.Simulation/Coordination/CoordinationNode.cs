@@ -49,7 +49,7 @@ internal sealed class CoordinationNode : EngineHost
 
     public LockStoreMaintenance Counts { get; private set; } = null!;
 
-    public LockAgent Agent { get; private set; } = null!;
+    public LockClient Agent { get; private set; } = null!;
 
     public List<LockUser> Users { get; } = [];
 
@@ -73,7 +73,7 @@ internal sealed class CoordinationNode : EngineHost
             : _world.Chance(0.3) ? TimeSpan.FromSeconds(2)
             : _world.Between(2, _world.Setup.LeaseTime.TotalSeconds);
         Boot(CreateSetup());
-        Agent = new LockAgent(Self, $"node {Index}", leaseTime, _locks);
+        Agent = new LockClient(Self, $"node {Index}", leaseTime, _locks);
         Timers = new ProcessTimers(_world, this, Clock.ToWorld, OnTick);
         Call((engine, now) => engine.Start(now));
         Timers.Every(CoordinationGossip.Period, () => Call((engine, now) => engine.OnPeers(now, _gossip.Peers())));
@@ -142,7 +142,7 @@ internal sealed class CoordinationNode : EngineHost
     }
 
     /// <summary>Uses the locks of the node.</summary>
-    public void Use(Action<LockAgent, Moment> use)
+    public void Use(Action<LockClient, Moment> use)
     {
         use(Agent, Clock.Now);
         Drain();
@@ -159,13 +159,13 @@ internal sealed class CoordinationNode : EngineHost
         Begin((engine, now, ticket) => engine.Read(now, ticket, now + timeout), result => then(_world.Bug.StateOf(result.Value?.State)));
 
     /// <summary>Reads the first page of an answer. <paramref name="then"/> also learns whether a voter sent it.</summary>
-    public void Read(ReadQuestion question, TimeSpan timeout, Action<ReadAnswer?, bool> then) => Begin(
+    public void Read(StoreQuery question, TimeSpan timeout, Action<StoreQueryResult?, bool> then) => Begin(
         (engine, now, ticket) => engine.Read(now, ticket, now + timeout, question),
         result => then(
             result.Value is { } value ? question.Answer(_world.Bug.StateOf(value.State)!, value.HistoryId.Incarnation)
             : result.Status != ClientStatus.Done ? null
-            : ReadAnswer.TryRead(result.Result.Span, out var answer) ? answer
-            : throw new ViolationException(AgreementCodec.Rule, "an answer cannot be read"),
+            : StoreQueryResult.TryRead(result.Result.Span, out var answer) ? answer
+            : throw new ViolationException(PaxosCodec.Rule, "an answer cannot be read"),
             result.Value is null));
 
     /// <summary>Processes the outboxes until all are empty.</summary>
@@ -193,14 +193,15 @@ internal sealed class CoordinationNode : EngineHost
         _world.OnProposal(proposal);
         if (_world.Bug.AnswersAlone(this, proposal.Change))
         {
-            SendAnswer(new ProposalAnswer(proposal.Change.Id, Verdict.Decided, OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Done, 0))));
+            SendAnswer(
+                new ProposalAnswer(proposal.Change.Id, ProposalStatus.Decided, OperationFormat.Encode(new CoordinationResult(CoordinationOutcome.Done, 0))));
             return;
         }
 
         base.OnProposal(_world.Bug.Receive(proposal));
     }
 
-    protected override void Store(GatedReply gated)
+    protected override void Store(DurableReply gated)
     {
         if (!_world.Bug.WaitsForFlush)
         {

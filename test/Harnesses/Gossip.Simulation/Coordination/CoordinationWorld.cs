@@ -15,7 +15,7 @@ internal sealed class CoordinationWorld : Timeline
         Setup = setup;
         Bug = bug ?? new CoordinationBug();
         States = Bug.Format(new CoordinationFormat(setup.LeaseTime));
-        Codec = new AgreementCodec(States);
+        Codec = new PaxosCodec(States);
         for (var i = 0; i < setup.Nodes; i++)
         {
             Nodes.Add(new CoordinationNode(this, i, new NodeClock(this, 1 + (Random.NextDouble() * setup.Drift))));
@@ -30,7 +30,7 @@ internal sealed class CoordinationWorld : Timeline
 
     public IRegisterFormat States { get; }
 
-    public AgreementCodec Codec { get; }
+    public PaxosCodec Codec { get; }
 
     public List<CoordinationNode> Nodes { get; } = [];
 

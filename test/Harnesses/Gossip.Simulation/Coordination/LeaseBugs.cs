@@ -15,12 +15,12 @@ internal sealed class RenewalWithoutRound : CoordinationBug
 /// <summary>A holder counts its lease from the moment at which the renewal was answered.</summary>
 internal sealed class CountFromAnswer : CoordinationBug
 {
-    private static readonly FieldInfo Lease = typeof(LockAgent).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic)
-        ?? throw new MissingFieldException(nameof(LockAgent), "_lease");
+    private static readonly FieldInfo Lease = typeof(LockClient).GetField("_lease", BindingFlags.Instance | BindingFlags.NonPublic)
+        ?? throw new MissingFieldException(nameof(LockClient), "_lease");
     private static readonly FieldInfo Term = typeof(LeaseRenewer).GetField("_validity", BindingFlags.Instance | BindingFlags.NonPublic)
         ?? throw new MissingFieldException(nameof(LeaseRenewer), "_validity");
 
-    public override void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result)
+    public override void OnResult(LockClient agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result)
     {
         agent.OnResult(now, ticket, result);
         if (agent.Validity is { } term && change is OpenLease or RenewLease && result?.Outcome == CoordinationOutcome.Done)
@@ -67,11 +67,11 @@ internal sealed class StaleNote : CoordinationBug
         private ReadOnlyMemory<byte> _note;
         private Instant _reusedUntil;
 
-        public override ReadOnlyMemory<byte> CreateNote(Instant now)
+        public override ReadOnlyMemory<byte> CreateRoundMetadata(Instant now)
         {
             if (now >= _reusedUntil)
             {
-                (_note, _reusedUntil) = (base.CreateNote(now), now + TimeSpan.FromSeconds(10));
+                (_note, _reusedUntil) = (base.CreateRoundMetadata(now), now + TimeSpan.FromSeconds(10));
             }
 
             return _note;
@@ -132,7 +132,7 @@ internal sealed class SingleRelease : CoordinationBug
 
     public override Instant Deadline(CoordinationChange change, Instant now, Instant deadline) => change is ReleaseLock ? now + Patience : deadline;
 
-    public override void OnResult(LockAgent agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(
+    public override void OnResult(LockClient agent, Moment now, Ticket ticket, CoordinationChange change, CoordinationResult? result) => agent.OnResult(
         now,
         ticket,
         change is ReleaseLock ? result ?? new CoordinationResult(CoordinationOutcome.Done, 0) : result is null ? null : result with { HeldLocks = [] });
@@ -145,7 +145,7 @@ internal abstract class KeeperDecorator(IRegisterMaintenance inner) : IRegisterM
 
     public virtual void OnBecameCoordinator(Instant now, RoundMetadata? note) => inner.OnBecameCoordinator(now, note);
 
-    public virtual ReadOnlyMemory<byte> CreateNote(Instant now) => inner.CreateNote(now);
+    public virtual ReadOnlyMemory<byte> CreateRoundMetadata(Instant now) => inner.CreateRoundMetadata(now);
 
     public bool IsUrgent(Change change) => inner.IsUrgent(change);
 

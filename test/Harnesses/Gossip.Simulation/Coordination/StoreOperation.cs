@@ -4,7 +4,7 @@ using Gossip.Simulation.Registers;
 namespace Gossip.Simulation.Coordination;
 
 /// <summary>An operation of a user of the store. It asks the question when it writes nothing.</summary>
-internal sealed class StoreOperation(long begun, WriteStore? write, ReadQuestion question) : IHistoryOperation<CoordinationState>
+internal sealed class StoreOperation(long begun, WriteStore? write, StoreQuery question) : IHistoryOperation<CoordinationState>
 {
     public long Begun { get; } = begun;
 
@@ -13,14 +13,14 @@ internal sealed class StoreOperation(long begun, WriteStore? write, ReadQuestion
     public CoordinationResult? Result { get; private set; }
 
     /// <summary>The answer that a read got.</summary>
-    public ReadAnswer? Seen { get; private set; }
+    public StoreQueryResult? Seen { get; private set; }
 
     /// <summary>Whether a voter sent that answer, because the node had no value to answer from.</summary>
     public bool WasSent { get; private set; }
 
     public void End(long now, CoordinationResult result) => (Ended, Result) = (now, result);
 
-    public void End(long now, ReadAnswer seen, bool wasSent) => (Ended, Seen, WasSent) = (now, seen, wasSent);
+    public void End(long now, StoreQueryResult seen, bool wasSent) => (Ended, Seen, WasSent) = (now, seen, wasSent);
 
     public CoordinationState? Run(CoordinationState state)
     {

@@ -93,9 +93,9 @@ internal sealed class StoreRun
             _world.Nodes.Select(node => _world.Bug.StateOf(node.Engine.Known?.State)).FirstOrDefault(static state => state is { IsLarge: true });
     }
 
-    private void Think(CoordinationNode node, ReadAnswer? known) => _world.After(_world.Between(0, 0.3), () => node.Receive(() => Act(node, known)));
+    private void Think(CoordinationNode node, StoreQueryResult? known) => _world.After(_world.Between(0, 0.3), () => node.Receive(() => Act(node, known)));
 
-    private void Act(CoordinationNode node, ReadAnswer? known)
+    private void Act(CoordinationNode node, StoreQueryResult? known)
     {
         if (_history.Count >= MostOperations)
         {
@@ -105,9 +105,9 @@ internal sealed class StoreRun
         var write = _world.Chance(0.3) ? null : Draw(known);
         var question = _world.Random.Next(5) switch
         {
-            0 => new ReadQuestion(ReadKind.Entry, Keys[0]),
-            1 => new ReadQuestion(ReadKind.Changes, Keys[1]) { Number = known?.Version ?? 0 },
-            _ => new ReadQuestion(ReadKind.Entries),
+            0 => new StoreQuery(ReadKind.Entry, Keys[0]),
+            1 => new StoreQuery(ReadKind.Changes, Keys[1]) { Number = known?.Version ?? 0 },
+            _ => new StoreQuery(ReadKind.Entries),
         };
         var operation = new StoreOperation(_world.Now, write, question);
         _history.Add(operation);
@@ -137,7 +137,7 @@ internal sealed class StoreRun
         }
     }
 
-    private WriteStore Draw(ReadAnswer? known)
+    private WriteStore Draw(StoreQueryResult? known)
     {
         ImmutableArray<StoreEdit> edits = [.. Keys.Where(_ => _world.Chance(0.6)).Select(Edit)];
         return new WriteStore([.. Keys.Where(_ => _world.Chance(0.5)).Select(Condition)], edits);

@@ -11,7 +11,8 @@ internal static class CacheBugs
     public static SortedDictionary<string, Action<IServiceCollection>> All { get; } = new(StringComparer.Ordinal)
     {
         ["skipped-copy"] = Ignore(static request => request is { Operation: Operation.Copy, Partition: < 32 }),
-        ["skipped-removal"] = Ignore(static request => request is { Operation: Operation.Write, Items: [{ Key: [KeySpace.Distributed, ..], Value: null }] }),
+        ["skipped-removal"] = Ignore(
+            static request => request is { Operation: Operation.Write, Items: [{ Key: [CacheKeyPrefixes.Distributed, ..], Value: null }] }),
         ["skipped-invalidation"] = Ignore(static request => request.Operation == Operation.Invalidate),
         ["second-cache"] = static services => services.PostConfigure<GossipCacheOptions>(static options => options.AllowStaleValues = true),
         ["long-lease"] = Replace(static node => node.Options.BindAddress!.Contains(".1:", StringComparison.Ordinal) ? new SlowClock(node.Time) : node.Time),

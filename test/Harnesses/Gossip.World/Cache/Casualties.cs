@@ -61,7 +61,8 @@ internal sealed class Casualties(NodeWorld world, bool allowsStaleValues)
 
     public bool WasSplit(TimeSpan since) => allowsStaleValues && _splitUntil >= since;
 
-    public bool MayHaveLost(string key, TimeSpan since) => _lostAt[KeySpace.PartitionOf(KeySpace.Key(KeySpace.Distributed, key))] >= since;
+    public bool MayHaveLost(string key, TimeSpan since) =>
+        _lostAt[CacheKeyPrefixes.PartitionOf(CacheKeyPrefixes.Key(CacheKeyPrefixes.Distributed, key))] >= since;
 
     public void Observe()
     {

@@ -25,7 +25,7 @@ internal static class Pods
         await KeepAsync(cluster);
         var (voters, isLost) = (Voters(cluster), false);
         Demand(voters.Count == 5, "not each of five pods has a copy");
-        var survivor = voters[1].Node.CoordinationOrNull!.Host!.Agreement.Engine;
+        var survivor = voters[1].Node.CoordinationOrNull!.Host!.Register.Engine;
         cluster.World.Happened += () =>
         {
             if (!isLost && survivor is { HistoryId.Ordinal: 1, Acceptor.Staged: null, Acceptor.Value: null })
@@ -287,7 +287,7 @@ internal static class Pods
 
     /// <summary>Counts the tables of which a majority of the voters runs and would vote, whatever the nodes know of each other.</summary>
     private static int CountTables(IEnumerable<NodeProcess> processes) => processes.Where(static process => process.IsRunning)
-        .Select(static process => process.Node.TableOrNull!.Agreement.Engine).Where(static engine => engine is { IsVoter: true, Notice.HasFailed: false })
+        .Select(static process => process.Node.TableOrNull!.Agreement.Engine).Where(static engine => engine is { IsVoter: true, Announcement.HasFailed: false })
         .GroupBy(static engine => engine.HistoryId.Incarnation).Count(static voters => voters.Any(voter => voters.Count() >= voter.Configuration!.Majority));
 
     private static async Task HealsWithinAsync(Deployment cluster, double seconds)

@@ -60,7 +60,7 @@ internal static class Shutdowns
     /// <summary>Crashes the next voter of the lock store as soon as a voter has sealed its epoch, and further nodes after a delay.</summary>
     private static void CrashAtSeal(Deployment cluster, List<Instance> voters, Instance next, List<Instance> further, double delay)
     {
-        var engines = voters.ConvertAll(static voter => voter.Node.CoordinationOrNull!.Host!.Agreement.Engine);
+        var engines = voters.ConvertAll(static voter => voter.Node.CoordinationOrNull!.Host!.Register.Engine);
         cluster.World.Happened += Check;
 
         void Check()

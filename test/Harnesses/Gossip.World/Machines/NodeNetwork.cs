@@ -60,7 +60,7 @@ internal sealed class NodeNetwork(VirtualTime time, SeededRandom random, Happeni
     /// <summary>Whether those proxies dial from the port of their client.</summary>
     public bool ProxiesKeepPorts { get; set; }
 
-    /// <summary>The machines that answer lifelines as Windows does.</summary>
+    /// <summary>The machines that answer liveness connections as Windows does.</summary>
     public HashSet<int> Windows { get; } = [];
 
     /// <summary>Whether a cut refuses dials, as a firewall can.</summary>

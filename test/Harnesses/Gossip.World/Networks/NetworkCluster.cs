@@ -145,7 +145,7 @@ internal sealed class NetworkCluster(NodeWorld world)
         return count;
     }
 
-    private static RegisterHost StoreOf(NodeProcess member) => member.Node.CoordinationOrNull!.Host!.Agreement;
+    private static RegisterHost StoreOf(NodeProcess member) => member.Node.CoordinationOrNull!.Host!.Register;
 
     private void AddKeyAndSeeds(GossipOptions options)
     {

@@ -92,7 +92,7 @@ internal sealed class NetworkScenario(NodeWorld world)
     {
         const int Size = 60_000;
         const int Count = 8;
-        var reader = _cluster.Members.Single(static member => !member.Node.CoordinationOrNull!.Host!.Agreement.Engine.IsVoter);
+        var reader = _cluster.Members.Single(static member => !member.Node.CoordinationOrNull!.Host!.Register.Engine.IsVoter);
         await Task.WhenAll(Enumerable.Range(0, Count).Select(_ => _cluster.WriteAsync(reader, Size)));
         Degrade(world.Pick(new LinkQuality(2, 10), new LinkQuality(100, 20), new LinkQuality(30, 5)));
         var lists = await _cluster.FloodAsync("a large list", callers: 1, FloodSeconds, () => reader.Node.Store.ListAsync($"{reader}/{Size}/"));

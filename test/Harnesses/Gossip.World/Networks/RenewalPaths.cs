@@ -62,7 +62,7 @@ internal sealed class RenewalPaths
     }
 
     private Ballot FindHighestBallot() =>
-        _voters.Max(static voter => voter.Node.CoordinationOrNull?.Host?.Agreement.Engine.Acceptor.PromisedBallot ?? default);
+        _voters.Max(static voter => voter.Node.CoordinationOrNull?.Host?.Register.Engine.Acceptor.PromisedBallot ?? default);
 
     private void NoteTakeover()
     {

@@ -16,7 +16,7 @@ public sealed class SiloAddressRuleTests
     private const string Ipv6 = "fd00:9::11";
     private const string LinkLocal = "169.254.9.11";
 
-    private static readonly TableMode Ours = new(IsOurs: true, IsBeside: false, ReplacesAnother: false);
+    private static readonly TableMode Ours = new(IsOurs: true, IsExternal: false, ReplacesAnother: false);
     private static readonly PlayedMachine Machine = new((Public, "eth0"), (Ipv6, "eth0"), (Bridge, "docker0"));
     private static readonly ConfiguredEndpoints Nothing = new(null, [], IsAnySet: false);
 

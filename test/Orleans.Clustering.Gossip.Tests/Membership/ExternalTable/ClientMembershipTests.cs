@@ -137,7 +137,7 @@ public sealed class ClientMembershipTests : IAsyncDisposable
         }
     }
 
-    private static int CountUnreached(IHost client) => client.Get<GossipNode>().Messages.HostLink.Unfound.Count;
+    private static int CountUnreached(IHost client) => client.Get<GossipNode>().Messages.HostLink.Undiscovered.Count;
 
     private static void RemoveGrain(ISiloBuilder silo) =>
         silo.Services.PostConfigure<GrainTypeOptions>(static options => options.Classes.Remove(typeof(MembershipCopyGrain)));

@@ -78,7 +78,7 @@ public sealed class DeathReporterTests
     {
         await using var cluster = await Providers.StartAsync(1);
         var reporter = cluster.Handle(0).Node;
-        var watch = new RefusedWatch(reporter, Forgotten(reporter) with { Refuses = true, IsLifelineClosed = isProven });
+        var watch = new RefusedWatch(reporter, Forgotten(reporter) with { Refuses = true, IsLivenessConnectionClosed = isProven });
 
         await watch.RunAsync(Token);
 
@@ -96,7 +96,7 @@ public sealed class DeathReporterTests
         await using var reporter = await JoinAsync(cluster, options => options.DeathVotes = votes ? DeathVotes.OnProof : DeathVotes.None);
         reporter.Options<ClusterMembershipOptions>().LivenessEnabled = isLivenessEnabled;
         await orleans.JoinAsync(reporter.Table);
-        var ended = Forgotten(reporter.Node) with { IsLifelineClosed = true, Address = orleans.Silo.Endpoint };
+        var ended = Forgotten(reporter.Node) with { IsLivenessConnectionClosed = true, Address = orleans.Silo.Endpoint };
 
         await reporter.Part<DeathReporter>().ReportAsync(orleans, ended, orleans.Silo).WaitAsync(Token);
 

@@ -46,7 +46,7 @@ public sealed class DeathRuleTests
     [InlineData(MemberVerdict.Unlisted, true, "R", "1 Declaration")]
     [InlineData(MemberVerdict.Refusing, true, "M", "never")] // only its node has stopped
     [InlineData(MemberVerdict.Silent, true, "N", "never")]
-    [InlineData(MemberVerdict.Silent, true, "S", "never")] // a proxy or a firewall may have ended the lifeline
+    [InlineData(MemberVerdict.Silent, true, "S", "never")] // a proxy or a firewall may have ended the liveness connection
     [InlineData(MemberVerdict.Refusing, false, "R", "never")]
     [InlineData(MemberVerdict.Silent, false, "AAR", "never")]
     [InlineData(MemberVerdict.Silent, false, "N", "never")]
@@ -197,7 +197,7 @@ public sealed class DeathRuleTests
         }
 
         var now = TimeSpan.FromSeconds(seconds);
-        return $"`{rule.Judge(now, seen)}` {rule.Decide(now, seen)}";
+        return $"`{rule.Evaluate(now, seen)}` {rule.Decide(now, seen)}";
     }
 
     /// <param name="timeouts">The times.</param>

@@ -86,10 +86,10 @@ internal sealed class SimulatedReader : IDeliveryOutput
         }
     }
 
-    void IDeliveryOutput.Start(Call call)
+    void IDeliveryOutput.Start(RetriedCall call)
     {
         DeliveryChecker.Demand(++_calls <= _world.Limits.Calls, $"bound: {_calls} calls are under way");
-        Time.Within(Latency, call is Delivery delivery ? () => Deliver(delivery) : () => Find((Lookup)call));
+        Time.Within(Latency, call is Delivery delivery ? () => Deliver(delivery) : () => Find((SubscriberLookup)call));
     }
 
     void IDeliveryOutput.Remove(string key) => Later(0.3, () => _world.Store.Remove(long.Parse(key, CultureInfo.InvariantCulture)));
@@ -158,7 +158,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
     /// <summary>A write that fails may still arrive, also after the crash of this silo.</summary>
     private void Copy(Reading reading) => While(reading, 2, () =>
     {
-        var copies = _world.Bug == DeliveryBug.NeverCopies ? [] : Engine.BeginCopies(Time.Now, reading.Partition, CopyRule.Usual);
+        var copies = _world.Bug == DeliveryBug.NeverCopies ? [] : Engine.BeginCopies(Time.Now, reading.Partition, CompactionRule.Usual);
         if (_world.Bug == DeliveryBug.RemovesOriginalFirst)
         {
             copies.ForEach(copy => _world.Store.Remove(copy.Entry.Stored.Version));
@@ -194,7 +194,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
     private void WhenRead(Reading reading, long version, Action step) =>
         While(reading, 0.3, () => (reading.Version >= version ? step : () => WhenRead(reading, version, step))());
 
-    private void Find(Lookup lookup)
+    private void Find(SubscriberLookup lookup)
     {
         HashSet<Subscriber> found = [.. _world.Subscribers[lookup.Stream.Id]];
         if (_world.Bug == DeliveryBug.KeepsList && !_firstLists.TryAdd(lookup.Stream.Id, found))
@@ -235,7 +235,7 @@ internal sealed class SimulatedReader : IDeliveryOutput
         answer();
     }));
 
-    private void Fail(Call call) => Engine.OnFailed(Time.Now, call, new TimeoutException());
+    private void Fail(RetriedCall call) => Engine.OnFailed(Time.Now, call, new TimeoutException());
 
     private sealed class Reading(int partition)
     {

@@ -14,7 +14,7 @@ internal static class TableProgram
     {
         using var host = Build(JsonSerializer.Deserialize<SiloSettings>(settings)!);
         await host.StartAsync();
-        var desk = ActivatorUtilities.CreateInstance<TableDesk>(host.Services);
+        var desk = ActivatorUtilities.CreateInstance<TableCommands>(host.Services);
 
         // Even an asynchronous read of the console blocks a thread, which must not be one of the pool.
         await Task.Factory.StartNew(desk.Serve, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

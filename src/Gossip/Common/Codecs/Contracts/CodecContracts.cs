@@ -8,7 +8,7 @@ internal abstract class CodecContracts
 {
     private readonly ConcurrentDictionary<Type, ContractCheck> _checks = new();
 
-    public ReadBack ReadBack => field ??= new(this);
+    public RoundTripValidator ReadBack => field ??= new(this);
 
     /// <summary>The class of the codec, for remedies.</summary>
     public abstract string CodecName { get; }

@@ -8,7 +8,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Gossip.Codecs;
 
 /// <summary>
-/// Refuses a type of which no reader can create a value, before its first use. What a single value would lose is left to <see cref="ReadBack"/>.
+/// Refuses a type of which no reader can create a value, before its first use. What a single value would lose is left to <see cref="RoundTripValidator"/>.
 /// </summary>
 internal sealed class ContractCheck
 {

@@ -30,7 +30,7 @@ public sealed class JsonCodec : IMessageCodec, IContractCodec
 
     /// <inheritdoc/>
     public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) =>
-        ReadBack.Encode(this, output, value, GetRequiredContract(contract));
+        RoundTripValidator.Encode(this, output, value, GetRequiredContract(contract));
 
     CodecContracts IContractCodec.ContractsOf(JsonTypeInfo? root) => ContractsOf(root ?? throw new PayloadException(PayloadContracts.NeedsReflection));
 

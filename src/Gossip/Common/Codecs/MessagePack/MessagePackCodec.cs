@@ -79,7 +79,7 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
     public void Check<T>(JsonTypeInfo<T>? contract) => GetContracts(contract).ThrowIfRefused(typeof(T));
 
     /// <inheritdoc/>
-    public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) => ReadBack.Encode(this, output, value, contract);
+    public void Encode<T>(IBufferWriter<byte> output, T value, JsonTypeInfo<T>? contract) => RoundTripValidator.Encode(this, output, value, contract);
 
     /// <inheritdoc/>
     public T Decode<T>(ReadOnlyMemory<byte> encoded, JsonTypeInfo<T>? contract) => ((IContractCodec)this).Read(encoded, contract, EncodingOptions.None);
@@ -135,12 +135,12 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
     [RequiresDynamicCode("Finds the contract of T by reflection. Use Decode with a JsonTypeInfo<T> for native AOT.")]
     public T Deserialize<T>(ReadOnlyMemory<byte> encoded) => Decode(encoded, PayloadContracts.Reflect<T>());
 
-    /// <summary>Writes a value without a declared type. See <see cref="PlainValue"/>.</summary>
+    /// <summary>Writes a value without a declared type. See <see cref="UntypedValueConverter"/>.</summary>
     internal static byte[] EncodePlain(object? value)
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(output);
-        PlainValue.Write(ref writer, value);
+        UntypedValueConverter.Write(ref writer, value);
         writer.Flush();
         return output.WrittenSpan.ToArray();
     }
@@ -152,7 +152,7 @@ public sealed class MessagePackCodec : IMessageCodec, IContractCodec
         try
         {
             UntrustedPayloads.CheckMemory(reader.Inner, encoded.Length);
-            var value = PlainValue.Read(ref reader);
+            var value = UntypedValueConverter.Read(ref reader);
             return reader.End ? value : throw new PayloadException($"The payload has more bytes after its value, which ends at byte {reader.Position}.");
         }
         catch (Exception e) when (e is not PayloadException)

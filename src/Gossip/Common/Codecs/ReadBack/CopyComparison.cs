@@ -166,7 +166,7 @@ internal sealed class CopyComparison(ComparisonRules rules)
             return null;
         }
 
-        return CachedFields.Explains(member, value, copy, (one, other) => IsCopy(one, other, declared)) ? null : difference;
+        return CacheFieldDetector.Explains(member, value, copy, (one, other) => IsCopy(one, other, declared)) ? null : difference;
     }
 
     private Difference? CompareCollections(object original, object copy, ValueLayout layout)

@@ -95,7 +95,7 @@ internal sealed class ValueLayout
     /// <summary>The same in Orleans' grain storage.</summary>
     public ValueMember[] StateForGrains => field ??= Array.FindAll(State, member => !MayBeLeftOutOfGrainState(member));
 
-    public Secrets Secrets => field ??= new(this);
+    public HiddenMemberAnalysis Secrets => field ??= new(this);
 
     /// <summary>The fields of .NET's collections and exceptions have capacities and stack frames, which say nothing about the value.</summary>
     private bool HidesFields => IsCollection || Type.IsAssignableTo(typeof(Exception));

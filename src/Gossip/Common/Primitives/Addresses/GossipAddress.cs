@@ -60,14 +60,14 @@ public sealed record GossipAddress : IParsable<GossipAddress>
     /// <exception cref="GossipAddressException">The text is not a valid address.</exception>
     /// <exception cref="ArgumentNullException"><paramref name="s"/> is null.</exception>
     public static GossipAddress Parse(string s, IFormatProvider? provider = null) =>
-        GossipAddressParser.Parse(s, AddressUse.Dial);
+        GossipAddressParser.Parse(s, AddressPurpose.Dial);
 
     /// <summary>Parses an address that other nodes can dial.</summary>
     /// <param name="s">The text, in one of the formats that <see cref="GossipAddress"/> lists.</param>
     /// <param name="result">The address, or null.</param>
     /// <returns>Whether the text is a valid address.</returns>
     public static bool TryParse([NotNullWhen(true)] string? s, [NotNullWhen(true)] out GossipAddress? result) =>
-        GossipAddressParser.TryParse(s, AddressUse.Dial, out result, out _);
+        GossipAddressParser.TryParse(s, AddressPurpose.Dial, out result, out _);
 
     /// <inheritdoc cref="TryParse(string?, out GossipAddress?)"/>
     /// <param name="s">The text, in one of the formats that <see cref="GossipAddress"/> lists.</param>
@@ -97,8 +97,8 @@ public sealed record GossipAddress : IParsable<GossipAddress>
     }
 
     /// <summary>Parses an address to listen at. Port 0 (any free port) and the unspecified addresses (0.0.0.0 and [::]) are allowed.</summary>
-    internal static GossipAddress ParseBind(string s) => GossipAddressParser.Parse(s, AddressUse.Bind);
+    internal static GossipAddress ParseBind(string s) => GossipAddressParser.Parse(s, AddressPurpose.Bind);
 
     /// <summary>Parses an address to advertise. A missing port, or port 0, means the bound port.</summary>
-    internal static GossipAddress ParseAdvertised(string s) => GossipAddressParser.Parse(s, AddressUse.Advertise);
+    internal static GossipAddress ParseAdvertised(string s) => GossipAddressParser.Parse(s, AddressPurpose.Advertise);
 }

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Gossip.Primitives;
 
 /// <summary>The purpose of an address. It decides whether port 0 and the unspecified addresses (0.0.0.0 and [::]) are allowed.</summary>
-internal enum AddressUse
+internal enum AddressPurpose
 {
     /// <summary>This node dials the address.</summary>
     Dial,
@@ -37,7 +37,7 @@ internal static partial class GossipAddressParser
     [GeneratedRegex("^.*(?=@)|(?<=[?=]).+", RegexOptions.Singleline, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex Secrets { get; }
 
-    public static GossipAddress Parse(string text, AddressUse use)
+    public static GossipAddress Parse(string text, AddressPurpose use)
     {
         ArgumentNullException.ThrowIfNull(text);
         return TryParse(text, use, out var address, out var problem) ? address : throw new GossipAddressException(FormatError(text, problem, use));
@@ -46,15 +46,15 @@ internal static partial class GossipAddressParser
     /// <summary>
     /// Creates the message for an invalid address. It quotes only the start of the text, because a user may pass the content of a file by mistake.
     /// </summary>
-    public static string FormatError(string? text, string problem, AddressUse use = AddressUse.Dial) =>
+    public static string FormatError(string? text, string problem, AddressPurpose use = AddressPurpose.Dial) =>
         $"'{Quote(text)}' is not a valid address: {UntrustedText.Clean(Secrets.IsMatch(text ?? "") ? HasSecret : problem)}. "
-        + $"{HostExamples}{(use == AddressUse.Dial ? DialExamples : "")}.";
+        + $"{HostExamples}{(use == AddressPurpose.Dial ? DialExamples : "")}.";
 
     /// <summary>Makes an invalid address safe for a message. It may be a URL or a connection string with a password.</summary>
     public static string Quote(string? text) => UntrustedText.Clean(Secrets.Replace(text ?? "", "***"), UntrustedText.MaxQuoted);
 
     public static bool TryParse(
-        string? text, AddressUse use, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
+        string? text, AddressPurpose use, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
     {
         address = null;
         text = text is null ? null : TextValue.Unquote(text);
@@ -76,7 +76,7 @@ internal static partial class GossipAddressParser
             return TryParseSocket(text, use, out address, out problem);
         }
 
-        if (use != AddressUse.Dial)
+        if (use != AddressPurpose.Dial)
         {
             problem = "only an IP address or a host name is allowed here, with or without a port";
             return false;
@@ -95,7 +95,7 @@ internal static partial class GossipAddressParser
     private static bool IsUrl(string text) => text.Contains(SchemeSeparator, StringComparison.Ordinal);
 
     private static bool TryParseSocket(
-        string text, AddressUse use, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
+        string text, AddressPurpose use, [NotNullWhen(true)] out GossipAddress? address, [NotNullWhen(false)] out string? problem)
     {
         address = null;
         if (text.Length > HostAndPort.MaxLength)
@@ -110,7 +110,7 @@ internal static partial class GossipAddressParser
         {
             var isWildcard = host is "" or "*" or "+";
             var isOnlyPort = portText is null && host.All(char.IsAsciiDigit);
-            if (use == AddressUse.Bind && (isWildcard || isOnlyPort))
+            if (use == AddressPurpose.Bind && (isWildcard || isOnlyPort))
             {
                 var suggestedPort = portText ?? (isWildcard ? $"{GossipAddress.DefaultPort}" : host);
                 problem =
@@ -120,7 +120,7 @@ internal static partial class GossipAddressParser
             return false;
         }
 
-        if (use != AddressUse.Bind && IsUnspecified(ip))
+        if (use != AddressPurpose.Bind && IsUnspecified(ip))
         {
             problem = "0.0.0.0 and [::] are for listening only, and cannot be connected to";
             return false;
@@ -155,7 +155,7 @@ internal static partial class GossipAddressParser
             return false;
         }
 
-        if (!TryParseSocket(socket, AddressUse.Dial, out var first, out problem) || !TryParseUrl(url, out var second, out problem))
+        if (!TryParseSocket(socket, AddressPurpose.Dial, out var first, out problem) || !TryParseUrl(url, out var second, out problem))
         {
             return false;
         }
@@ -253,7 +253,7 @@ internal static partial class GossipAddressParser
         }
 
         if (!HostAndPort.TrySplit(authority, out var host, out var port, out problem)
-            || !HostAndPort.TryParsePort(port, AddressUse.Dial, out _, out problem)
+            || !HostAndPort.TryParsePort(port, AddressPurpose.Dial, out _, out problem)
             || !HostAndPort.TryParseHost(host, out var ip, out problem))
         {
             return false;

@@ -58,16 +58,16 @@ internal static class HostAndPort
     }
 
     /// <summary>Parses a port. A missing port defaults to <see cref="GossipAddress.DefaultPort"/>, or to 0 for an advertised address.</summary>
-    public static bool TryParsePort(string? text, AddressUse use, out ushort port, [NotNullWhen(false)] out string? problem)
+    public static bool TryParsePort(string? text, AddressPurpose use, out ushort port, [NotNullWhen(false)] out string? problem)
     {
-        port = use == AddressUse.Advertise ? (ushort)0 : (ushort)GossipAddress.DefaultPort;
+        port = use == AddressPurpose.Advertise ? (ushort)0 : (ushort)GossipAddress.DefaultPort;
         problem = null;
         if (text is null)
         {
             return true;
         }
 
-        var lowest = use == AddressUse.Dial ? 1 : 0;
+        var lowest = use == AddressPurpose.Dial ? 1 : 0;
         if (text.Length == 0)
         {
             problem = "the port after ':' is missing";

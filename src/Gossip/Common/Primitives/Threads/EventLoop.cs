@@ -4,7 +4,7 @@ namespace Gossip.Primitives;
 
 /// <summary>
 /// The one thread of the process that waits for the library's timers and sockets. The timers and sockets of .NET cannot do that, because they report through
-/// the thread pool. The thread runs nothing but short callbacks, which pass their work on to the <see cref="Workers"/>.
+/// the thread pool. The thread runs nothing but short callbacks, which pass their work on to the <see cref="DedicatedThreadPool"/>.
 /// </summary>
 internal static class EventLoop
 {
@@ -104,7 +104,7 @@ internal static class EventLoop
             catch (Exception e)
             {
                 // The nodes stop, and need this thread to close their sockets. The pause keeps an error that repeats from using a whole processor.
-                Workers.OnFailed(e);
+                DedicatedThreadPool.OnFailed(e);
                 lock (Gate)
                 {
                     Monitor.Wait(Gate, GuardPause);
@@ -214,7 +214,7 @@ internal static class EventLoop
             if (due <= now)
             {
                 Alarms.Remove(item);
-                Workers.Queue(item);
+                DedicatedThreadPool.Queue(item);
             }
             else
             {

@@ -1,6 +1,6 @@
 namespace Gossip.Primitives;
 
-/// <summary>The system clock, with timers that the <see cref="EventLoop"/> waits for and the <see cref="Workers"/> run.</summary>
+/// <summary>The system clock, with timers that the <see cref="EventLoop"/> waits for and the <see cref="DedicatedThreadPool"/> run.</summary>
 internal sealed class EventLoopTime : TimeProvider
 {
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)

@@ -40,7 +40,7 @@ internal sealed class FallbackWorkItem : IThreadPoolWorkItem
     {
         if (Interlocked.Exchange(ref _item, null) is { } item)
         {
-            Workers.Run(item);
+            DedicatedThreadPool.Run(item);
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class FallbackWorkItem : IThreadPoolWorkItem
         {
             if (Interlocked.Exchange(ref offer._item, null) is { } item)
             {
-                Workers.Queue(item);
+                DedicatedThreadPool.Queue(item);
             }
         }
     }

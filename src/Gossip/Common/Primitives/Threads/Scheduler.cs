@@ -14,18 +14,18 @@ internal sealed class Scheduler
     public TimeProvider Time { get; }
 
     /// <summary>The guard of the node that this scheduler works for, or null.</summary>
-    public BackgroundGuard? Guard => (Time as GuardedTime)?.Guard;
+    public BackgroundExceptionHandler? Guard => (Time as GuardedTimeProvider)?.Guard;
 
-    private bool HasOwnThreads => GuardedTime.Unwrap(Time) is EventLoopTime;
+    private bool HasOwnThreads => GuardedTimeProvider.Unwrap(Time) is EventLoopTime;
 
     public static Scheduler For(TimeProvider time) => time switch
     {
-        GuardedTime guarded => guarded.Scheduler,
+        GuardedTimeProvider guarded => guarded.Scheduler,
         _ when ReferenceEquals(time, TimeProvider.System) => OwnThreads,
         _ => new Scheduler(time),
     };
 
-    public static Scheduler Guarded(TimeProvider time, BackgroundGuard guard) => new(new GuardedTime(For(time).Time, guard));
+    public static Scheduler Guarded(TimeProvider time, BackgroundExceptionHandler guard) => new(new GuardedTimeProvider(For(time).Time, guard));
 
     public void Queue(IThreadPoolWorkItem item)
     {
@@ -35,7 +35,7 @@ internal sealed class Scheduler
         }
         else if (!FallbackWorkItem.TryMake(item))
         {
-            Workers.Queue(item);
+            DedicatedThreadPool.Queue(item);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class Scheduler
             return;
         }
 
-        Workers.Queue(new WorkItem(() =>
+        DedicatedThreadPool.Queue(new WorkItem(() =>
         {
             try
             {

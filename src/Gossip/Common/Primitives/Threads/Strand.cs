@@ -4,8 +4,8 @@ namespace Gossip.Primitives;
 
 /// <summary>Runs the steps of one asynchronous flow, such as a connection's reader, one after the other and without the thread pool.</summary>
 /// <remarks>
-/// Completing a task on one of the <see cref="Workers"/> is not enough. If that happens while the previous step is still returning through its awaits, .NET
-/// queues the rest of the flow to the thread pool. A strand begins a step only when the previous one has returned.
+/// Completing a task on one of the <see cref="DedicatedThreadPool"/> is not enough. If that happens while the previous step is still returning through its
+/// awaits, .NET queues the rest of the flow to the thread pool. A strand begins a step only when the previous one has returned.
 /// </remarks>
 /// <param name="scheduler">Runs the steps.</param>
 /// <param name="makesCalls">Whether the flow calls the node's own API, and continues on this strand afterwards. See <see cref="OfCall"/>.</param>

@@ -11,7 +11,7 @@ internal sealed class DeadlineTimer : IAsyncDisposable
 
     private readonly PumpClock _clock;
     private readonly ITimer _timer;
-    private SharedInstant _armedFor = new(Instant.Never);
+    private AtomicInstant _armedFor = new(Instant.Never);
 
     /// <param name="scheduler">Provides the timer.</param>
     /// <param name="clock">The clock of the deadlines.</param>

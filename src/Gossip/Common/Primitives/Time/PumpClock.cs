@@ -14,7 +14,7 @@ internal sealed class PumpClock(TimeProvider time, bool countsSleep = false)
     private readonly ValueStopwatch _age = ValueStopwatch.StartNew(time);
     private ulong _latestWall;
 
-    public Moment Now => new(Time, WallMicros(), countsSleep && GuardedTime.IsSystem(time) ? BootClock.Ticks : 0);
+    public Moment Now => new(Time, WallMicros(), countsSleep && GuardedTimeProvider.IsSystem(time) ? BootClock.Ticks : 0);
 
     public Instant Time => Instant.Zero + _age.Elapsed;
 

@@ -30,7 +30,7 @@ internal readonly ref partial struct StreamFrame
     public ReadOnlySpan<byte> Payload { get; init; }
 
     /// <summary>The reason for an early end; null for a normal end.</summary>
-    public StreamEnd? Ending => Reason == 0 ? null : StreamEnd.FromWire(Reason, Text);
+    public StreamTermination? Ending => Reason == 0 ? null : StreamTermination.FromWire(Reason, Text);
 
     [Field(1, IsRequired = true)]
     private ulong Number { get; init; }
@@ -45,7 +45,7 @@ internal readonly ref partial struct StreamFrame
     private ReadOnlySpan<byte> Text { get; init; }
 
     /// <summary>Writes all fields except the payload.</summary>
-    public static void Write(ref WireWriter writer, StreamKey key, long offset, in StreamEnd? ending)
+    public static void Write(ref WireWriter writer, StreamKey key, long offset, in StreamTermination? ending)
     {
         Write(ref writer, new StreamFrame { Number = key.Number, IsFromOpener = key.IsLocallyOpened, Offset = offset });
         if (ending is { } end)

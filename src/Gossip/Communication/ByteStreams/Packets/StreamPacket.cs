@@ -42,7 +42,7 @@ internal static class StreamPacket
     }
 
     /// <summary>Writes a control frame, which grants flow-control credit, ends one direction, or aborts the stream.</summary>
-    public static int WriteFrame(Span<byte> packet, in PacketHeader header, MessageKind kind, StreamKey key, long offset = 0, StreamEnd? ending = null)
+    public static int WriteFrame(Span<byte> packet, in PacketHeader header, MessageKind kind, StreamKey key, long offset = 0, StreamTermination? ending = null)
     {
         header.Write(packet);
         var writer = new WireWriter(packet[PacketHeader.Size..]);

@@ -15,7 +15,7 @@ namespace Gossip.Messaging;
 /// </param>
 internal sealed class DatagramQueue(
     INodeContext host, BackgroundWorkTracker backgroundWork, MessagingCounters counters, DatagramQueue.Unpacker unpack, MessageIntake? intake = null)
-    : IThreadPoolWorkItem, IChainedWork
+    : IThreadPoolWorkItem, IOrderedWorkItem
 {
     /// <summary>The size limit of the queue in bytes. It is about the size of the socket's receive buffer. Messages that do not fit are dropped.</summary>
     private const int MaxBytes = 2 << 20;
@@ -88,7 +88,7 @@ internal sealed class DatagramQueue(
         backgroundWork.End();
     }
 
-    int IChainedWork.Run()
+    int IOrderedWorkItem.Run()
     {
         HandlerSlot.FlushAnswers(); // a burst may never let this thread run out of work
         Execute();
@@ -121,7 +121,7 @@ internal sealed class DatagramQueue(
     /// <summary>Returns false when the queue has run empty.</summary>
     private bool TryTakeTurn()
     {
-        using var postponed = new PostponedWork(runsHere: false);
+        using var postponed = new DeferredSchedulingScope(runsHere: false);
         for (var count = 1; TryUnpackNext(); count++)
         {
             if (count == MaxTurn || intake!.HasBacklog)

@@ -5,7 +5,7 @@ namespace Gossip.Messaging;
 /// <param name="Hops">The <see cref="Arrival.Hops"/> of what it sends.</param>
 /// <param name="Load">The load of its handler. Unlike the handler itself, it keeps none of the application's objects alive.</param>
 /// <param name="Type">The <see cref="HandlerEntry.Type"/> of its handler.</param>
-internal sealed record HandlerCall(HandlerSlot Slot, int Hops, Load Load, int Type)
+internal sealed record HandlerCall(HandlerSlot Slot, int Hops, HandlerLoad Load, int Type)
 {
     private static readonly AsyncLocal<HandlerCall?> Ambient = new();
 
@@ -22,8 +22,8 @@ internal sealed record HandlerCall(HandlerSlot Slot, int Hops, Load Load, int Ty
     public static int HopsAfter(in InboundMessage message) =>
         message.Handler.OnlyForwards || message.Arrival.Hops == int.MaxValue ? message.Arrival.Hops : message.Arrival.Hops + 1;
 
-    /// <summary>Notes that the calling handler sends. Does nothing outside of handlers.</summary>
-    public static void NoteSend()
+    /// <summary>Records that the calling handler sends. Does nothing outside of handlers.</summary>
+    public static void RecordSend()
     {
         if (Current is { Load.HasSent: false } call)
         {

@@ -3,17 +3,17 @@ using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
-/// <summary>Queues received messages as <see cref="FlowRule"/> allows, and runs their handlers on the thread pool. Thread-safe.</summary>
+/// <summary>Queues received messages as <see cref="AdmissionPolicy"/> allows, and runs their handlers on the thread pool. Thread-safe.</summary>
 /// <remarks>A message waits in <see cref="HandlerScheduler"/>, and then runs in a <see cref="HandlerSlot"/>. <see cref="LoadCounter"/> counts both.</remarks>
 internal sealed class HandlerDispatcher
 {
     private readonly Lock _gate = new();
     private readonly FlowLimits _limits;
     private readonly LoadCounter _counter;
-    private readonly Load _load;
+    private readonly HandlerLoad _load;
     private readonly HandlerScheduler _turns;
     private readonly SlotPool _slots;
-    private readonly WorkChain _chain; // gives threads to the slots that have got a message
+    private readonly OrderedWorkQueue _chain; // gives threads to the slots that have got a message
     private readonly HashSet<HandlerSlot> _excluded = []; // slots that WhenIdle ignores, because their handlers are awaiting WhenIdle
     private bool _closed;
     private TaskCompletionSource? _idle;
@@ -25,7 +25,7 @@ internal sealed class HandlerDispatcher
         _load = _counter.Node;
         _turns = new HandlerScheduler(limits, _load);
         _slots = new SlotPool(this, run);
-        _chain = new WorkChain(threadTime, HandlerSlot.FlushAnswers) { WatchdogDelay = BlockingCheck.DelayAt };
+        _chain = new OrderedWorkQueue(threadTime, HandlerSlot.FlushAnswers) { WatchdogDelay = BlockedThreadTimer.DelayAt };
     }
 
     public FlowLimits Limits => _limits;
@@ -65,9 +65,9 @@ internal sealed class HandlerDispatcher
     /// Gets what would happen to a message of this size now. Unless the caller holds the lock, the result is only a hint. Callers use the hint to avoid copying
     /// a message that would be refused.
     /// </summary>
-    public Admission Judge(HandlerEntry handler, int size, bool mayWait)
+    public Admission Evaluate(HandlerEntry handler, int size, bool mayWait)
     {
-        var admission = _closed ? Admission.Closed : FlowRule.Judge(_limits, _load, handler.Load, size, mayWait);
+        var admission = _closed ? Admission.Closed : AdmissionPolicy.Evaluate(_limits, _load, handler.Load, size, mayWait);
         if (admission != Admission.NoPlace)
         {
             return admission;
@@ -81,12 +81,12 @@ internal sealed class HandlerDispatcher
                 Settle(_slots.All[i], _slots.All[i].Started);
             }
 
-            return FlowRule.Judge(_limits, _load, handler.Load, size, mayWait);
+            return AdmissionPolicy.Evaluate(_limits, _load, handler.Load, size, mayWait);
         }
     }
 
     /// <summary>Runs work after the handlers that have a slot. While they are quick, their thread does it.</summary>
-    public void RunBehindHandlers(IChainedWork work) => _chain.Add(work);
+    public void RunBehindHandlers(IOrderedWorkItem work) => _chain.Add(work);
 
     /// <summary>Accepts or refuses a message. Never blocks.</summary>
     public Admission Enqueue(in InboundMessage message)
@@ -226,7 +226,7 @@ internal sealed class HandlerDispatcher
         }
     }
 
-    public void OnFirstSend(Load handler)
+    public void OnFirstSend(HandlerLoad handler)
     {
         lock (_gate)
         {
@@ -307,7 +307,7 @@ internal sealed class HandlerDispatcher
 
     private Admission TakeRoom(HandlerEntry account, MessageContext context, bool mayWait, int copies)
     {
-        var admission = Judge(account, context.HeldBytes, mayWait);
+        var admission = Evaluate(account, context.HeldBytes, mayWait);
         if (admission.IsAccepted())
         {
             _counter.TakeRoom(account.Load, context, copies);

@@ -68,7 +68,7 @@ internal class HandlerEntry(MessageHandler run, HandlerOptions options)
     /// </summary>
     public bool IsLimitedByClient { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public Load Load { get; } = new();
+    public HandlerLoad Load { get; } = new();
 
     /// <summary>The number of all waiting and running messages. Unlike <see cref="Load"/>, it can be read without the dispatcher's lock.</summary>
     public int Unfinished { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

@@ -34,7 +34,7 @@ internal sealed class HandlerInvocation(
     /// <inheritdoc cref="IElections.Leads"/>
     public required Predicate<string> Leads { get; init; }
 
-    public OpenRequests Requests { get; } = new(host.TimeProvider);
+    public RequestCancellations Requests { get; } = new(host.TimeProvider);
 
     /// <summary>
     /// Whether a handler can run without a <see cref="MessageContext"/>. Middleware, traces and hooks need one. False after the node has stopped.
@@ -48,7 +48,7 @@ internal sealed class HandlerInvocation(
 
     public void Stop()
     {
-        OpenRequests.Cancel(stopped);
+        RequestCancellations.Cancel(stopped);
         Requests.Stop();
     }
 

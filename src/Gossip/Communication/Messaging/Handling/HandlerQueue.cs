@@ -137,7 +137,7 @@ internal sealed class HandlerQueue(
     /// <summary>Like <see cref="WaitAsync"/>, but in real time and without a timer, which would need a free thread of the pool.</summary>
     public void Wait(Task ended, string name)
     {
-        PostponedWork.Release(); // an inline handler may be the caller
+        DeferredSchedulingScope.Release(); // an inline handler may be the caller
         _ = ended.IsCompleted || ended.Wait(patience);
         WarnUnlessEnded(ended, name);
     }

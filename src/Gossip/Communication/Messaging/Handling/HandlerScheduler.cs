@@ -7,7 +7,7 @@ namespace Gossip.Messaging;
 /// The waiting messages of all handlers. Each passes its handler's gates (<see cref="HandlerGate"/>), and the handlers then get slots in turn. Guarded by the
 /// lock of <see cref="HandlerDispatcher"/>.
 /// </summary>
-internal sealed class HandlerScheduler(FlowLimits limits, Load node)
+internal sealed class HandlerScheduler(FlowLimits limits, HandlerLoad node)
 {
     private readonly Queue<HandlerEntry> _ready = new(); // handlers with messages that only wait for a slot
     private readonly HashSet<HandlerEntry> _gated = []; // handlers whose gates are in use
@@ -61,7 +61,7 @@ internal sealed class HandlerScheduler(FlowLimits limits, Load node)
         for (var left = _ready.Count; left > 0 && group is null; left--)
         {
             var handler = _ready.Peek();
-            if (FlowRule.HasCapacity(limits, node, handler.Load))
+            if (AdmissionPolicy.HasCapacity(limits, node, handler.Load))
             {
                 var separatesHops = handler.Load.HasSent || handler.OnlyForwards;
                 _ = handler.Ready.TryBegin(limits.RunningPerHandler, separatesHops, out message, out group); // a closed handler has no messages left

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 /// <summary>
 /// A worker that runs handlers on the thread pool, one message at a time. Slots are reused, so a message needs no work item or task of its own.
 /// </summary>
-internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMessage, ValueTask> run) : IChainedWork
+internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMessage, ValueTask> run) : IOrderedWorkItem
 {
     [ThreadStatic]
     private static AnswerPath? _unflushed; // kept from one slot to the next, so that their answers share a packet
@@ -95,7 +95,7 @@ internal sealed class HandlerSlot(HandlerDispatcher dispatcher, Func<InboundMess
     }
 
     /// <summary>Runs messages until the slot is idle or a handler awaits something.</summary>
-    int IChainedWork.Run()
+    int IOrderedWorkItem.Run()
     {
         _plainContext ??= ExecutionContext.Capture();
         var calls = 0;

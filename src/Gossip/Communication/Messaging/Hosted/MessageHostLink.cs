@@ -13,8 +13,8 @@ internal sealed class MessageHostLink
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(2);
 
     private readonly INodeContext _node;
-    private readonly SiloDirectory _roster;
-    private readonly SiloSignals _signals;
+    private readonly SiloDirectory _directory;
+    private readonly SiloStateAnnouncer _signals;
     private readonly SilentSiloRequests _silences;
     private readonly Func<CancellationToken, Task>? _beforeServing;
     private TaskCompletionSource _deathNotice = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -23,24 +23,24 @@ internal sealed class MessageHostLink
     internal MessageHostLink(INodeContext node, MessagingService messaging, ISubscriptionExchange subscriptions, Func<CancellationToken, Task>? beforeServing)
     {
         _node = node;
-        _roster = messaging.Silos;
+        _directory = messaging.Silos;
         _beforeServing = beforeServing;
-        var requests = new NoticeRequests(node, messaging);
-        var notices = new SiloNotices(node, _roster, subscriptions, requests.SendAsync);
+        var requests = new SiloNoticeTransport(node, messaging);
+        var notices = new SiloNoticeBroadcaster(node, _directory, subscriptions, requests.SendAsync);
         requests.Serve(notices);
-        _signals = new SiloSignals(node, notices);
+        _signals = new SiloStateAnnouncer(node, notices);
         _silences = new SilentSiloRequests(messaging);
         _silences.Serve();
     }
 
     /// <summary>The members whose silos have neither left nor been declared dead by Orleans. It is the same object until they change.</summary>
-    public IReadOnlyList<ClusterMember> Silos => _roster.Routing.LivingSilos;
+    public IReadOnlyList<ClusterMember> Silos => _directory.Routing.LivingSilos;
 
     /// <summary>The other members of the latest view that had any. A client that reaches none of them forgets them at once.</summary>
-    public IEnumerable<ClusterMember> LatestMembers => _roster.LatestMembers;
+    public IEnumerable<ClusterMember> LatestMembers => _directory.LatestMembers;
 
-    /// <inheritdoc cref="RoutingSnapshot.Unfound"/>
-    internal IReadOnlyList<UndiscoveredSilo> Unfound => _roster.Routing.Unfound;
+    /// <inheritdoc cref="RoutingSnapshot.Undiscovered"/>
+    internal IReadOnlyList<UndiscoveredSilo> Undiscovered => _directory.Routing.Undiscovered;
 
     /// <summary>Gets all forms of a payload as bytes, so that a grain call can carry them. Null if the payload has only the form that it shows.</summary>
     public static byte[]? Pack(MessagePayload payload) => payload.Bundle is { } bundle ? BundleFormat.Encode(bundle).ToArray() : null;
@@ -99,7 +99,7 @@ internal sealed class MessageHostLink
     public void Follow(IReadOnlyDictionary<string, MessageHostState> states)
     {
         ArgumentNullException.ThrowIfNull(states);
-        _roster.TakeMembership(states);
+        _directory.TakeMembership(states);
     }
 
     /// <summary>Records why Orleans' membership cannot be read, until the next <see cref="Follow"/>.</summary>
@@ -107,7 +107,7 @@ internal sealed class MessageHostLink
     public void ReportMembershipFailure(string cause)
     {
         ArgumentException.ThrowIfNullOrEmpty(cause);
-        _roster.TakeMembershipFailure(cause);
+        _directory.TakeMembershipFailure(cause);
     }
 
     /// <summary>Waits until another silo says that Orleans has declared this silo dead. It repeats that while this silo runs.</summary>
@@ -129,7 +129,7 @@ internal sealed class MessageHostLink
     {
         using var timeout = new CancellationTokenSource(SearchTimeout, _node.TimeProvider);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        Task found = _node.Views.WaitForAsync(_ => _roster.Routing.Unfound.IsEmpty, wait.Token);
+        Task found = _node.Views.WaitForAsync(_ => _directory.Routing.Undiscovered.IsEmpty, wait.Token);
         await found.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

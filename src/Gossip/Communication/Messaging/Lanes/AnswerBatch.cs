@@ -78,7 +78,7 @@ internal sealed class AnswerBatch(OutgoingLane lane, LaneOutbox outbox, LaneCont
         if (mayDefer && WakeAt == Instant.Never)
         {
             _endsAt = now + Delay;
-            WakeAt = now + BlockingCheck.DelayAt(now);
+            WakeAt = now + BlockedThreadTimer.DelayAt(now);
             outbox.WakeBy(WakeAt);
         }
 

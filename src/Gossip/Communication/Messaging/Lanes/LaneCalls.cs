@@ -18,7 +18,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     private readonly WaitingCalls _waiting = new();
     private readonly DeadlineQueue<PendingCall> _deadlines = new();
     private readonly Stack<PostedCall> _sparePosts = new();
-    private CallRing _started = new();
+    private PendingCallBuffer _started = new();
     private ulong _lastPosted; // the sequence number of the latest PostedCall
     private string? _noMemoryReason;
 
@@ -100,7 +100,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
         Count++;
         window.OnSent();
         context.Counters.Sent.Add();
-        if (_started.Find(_lastPosted) is { Length: < CallRing.MaxLength } last && last.Number + (ulong)last.Length == number
+        if (_started.Find(_lastPosted) is { Length: < PendingCallBuffer.MaxLength } last && last.Number + (ulong)last.Length == number
             && lane.IsInLastFrame(last.Number) && deadline >= last.Deadline && deadline < last.Deadline + MaxDeadlineGap)
         {
             last.Length++;
@@ -239,7 +239,7 @@ internal sealed class LaneCalls(LaneContext context, NodeInstance target, Outgoi
     /// <summary>Frees the memory that is held for later calls.</summary>
     public void Trim()
     {
-        _started = HasSpareMemory ? new CallRing() : _started;
+        _started = HasSpareMemory ? new PendingCallBuffer() : _started;
         _sparePosts.Clear();
         _sparePosts.TrimExcess();
     }

@@ -147,7 +147,7 @@ internal sealed class LaneEngine
     }
 
     /// <summary>Closes an engine that has been idle since a time, and returns the numbers for its successor. Otherwise returns null.</summary>
-    public LaneNumbers? TryRetire(Instant idleSince)
+    public LaneSequenceNumbers? TryRetire(Instant idleSince)
     {
         if (IdleSince is not { } since || since > idleSince)
         {
@@ -155,11 +155,11 @@ internal sealed class LaneEngine
         }
 
         Close(Answer.MemberLeft);
-        return new LaneNumbers(_in.Numbers, _out.LastCall);
+        return new LaneSequenceNumbers(_in.Numbers, _out.LastCall);
     }
 
     /// <summary>Continues where a retired engine has stopped. Called before any other input.</summary>
-    public void Resume(LaneNumbers numbers)
+    public void Resume(LaneSequenceNumbers numbers)
     {
         _in.Resume(numbers.Incoming);
         _out.Resume(numbers.LastCall);

@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>A call: an outgoing message or request that awaits its outcome.</summary>
-internal abstract class PendingCall : Expiring
+internal abstract class PendingCall : DeadlineQueueNode
 {
     public abstract MessageMode Mode { get; }
 

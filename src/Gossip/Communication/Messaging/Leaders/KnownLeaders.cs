@@ -12,7 +12,7 @@ internal sealed record LeaderLookup(NodeInstance? Leader, string? Failure, Insta
 /// </summary>
 internal sealed class KnownLeaders(INodeContext node, IElections elections)
 {
-    /// <summary>The number of elections at which the memory starts anew.</summary>
+    /// <summary>The number of elections at which the memory starts over.</summary>
     private const int MaxElections = 4096;
 
     /// <summary>The time between two lookups of one election.</summary>

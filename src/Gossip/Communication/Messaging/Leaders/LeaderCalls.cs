@@ -15,7 +15,7 @@ internal sealed class LeaderCalls(INodeContext node, MessagingService messaging,
         var options = call.Options with { Delivery = Delivery.Reliable, Election = target.Election, FailsFast = true };
         messaging.Sender.Check(call.Payload, options, cancellationToken);
         call = call with { Payload = call.Payload.Copy() }; // the caller may reuse its memory before a second attempt
-        var search = new LeaderSearch(node, messaging, _leaders, target.Election, options.Timeout);
+        var search = new LeaderResolver(node, messaging, _leaders, target.Election, options.Timeout);
         SendResult? result = null;
         while (await search.NextAsync(cancellationToken).ConfigureAwait(false) is { } leader)
         {
@@ -70,7 +70,7 @@ internal sealed class LeaderCalls(INodeContext node, MessagingService messaging,
     {
         messaging.ThrowIfStopping();
         MessageLimits.Check(payload, options.Headers, options.Timeout, messaging.Types.MessageLimit);
-        var search = new LeaderSearch(node, messaging, _leaders, target.Election, options.Timeout);
+        var search = new LeaderResolver(node, messaging, _leaders, target.Election, options.Timeout);
         var each = options with
         {
             Election = target.Election,
@@ -101,7 +101,7 @@ internal sealed class LeaderCalls(INodeContext node, MessagingService messaging,
             search.Leader, failure ?? new MemberUnreachableException(search.SelectorDescription.Explain(messaging.Silos.Routing)));
     }
 
-    private static bool MayRepeat(RequestException error, bool isIdempotent, LeaderSearch search) => error switch
+    private static bool MayRepeat(RequestException error, bool isIdempotent, LeaderResolver search) => error switch
     {
         { Target.Id.IsNone: true } => search.IsFirstAnswer,
         NoHandlerException or MemberUnreachableException { IsUnsent: true } => true,

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Gossip.Messaging;
 
 /// <summary>Runs received messages, requests, publications and streams through the middleware and the handler. An empty pipeline adds no overhead.</summary>
-internal sealed class InboundPipeline : Chain<MessageMiddleware>
+internal sealed class InboundPipeline : MiddlewareChain<MessageMiddleware>
 {
     public ValueTask<MessagePayload> RunAsync(MessageHandler handler, MessageContext context, CancellationToken cancellationToken)
     {

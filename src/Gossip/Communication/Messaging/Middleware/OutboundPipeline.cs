@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Gossip.Messaging;
 
 /// <summary>Runs the outbound middleware before a message, request or publication is sent, or a stream is opened.</summary>
-internal sealed class OutboundPipeline : Chain<OutboundMiddleware>
+internal sealed class OutboundPipeline : MiddlewareChain<OutboundMiddleware>
 {
     public ValueTask<OutboundResult> RunAsync(OutboundMessage message, OutboundNext send, CancellationToken cancellationToken) =>
         RunFromAsync(Entries, 0, message, send, cancellationToken);

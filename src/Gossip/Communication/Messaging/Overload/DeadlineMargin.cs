@@ -57,7 +57,7 @@ internal sealed class DeadlineMargin
             if (isTooLate && isDueToWaiting)
             {
                 Grow(arrival, marginAtStart);
-                NoteNeed(now);
+                RecordNeed(now);
             }
             else if (_size is { } size)
             {
@@ -90,16 +90,16 @@ internal sealed class DeadlineMargin
         var needed = TimeSpan.Max(2 * _longestCall, StepOf(arrival));
         if (needed >= For(arrival))
         {
-            NoteNeed(now);
+            RecordNeed(now);
         }
         else if ((now - _neededAt).Ticks >= size.TimeoutsUntilShrink * arrival.Timeout.Ticks)
         {
             _size = size with { Time = needed, Unshrunk = size.Unshrunk ?? size };
-            NoteNeed(now);
+            RecordNeed(now);
         }
     }
 
-    private void NoteNeed(Instant now)
+    private void RecordNeed(Instant now)
     {
         _neededAt = now;
         _longestCall = TimeSpan.Zero;

@@ -1,8 +1,8 @@
 namespace Gossip.Messaging;
 
 /// <summary>
-/// Keeps the <see cref="Load"/> of the node and of each handler. A message has a place until it starts, and its bytes until it ends. Guarded by the lock of
-/// <see cref="HandlerDispatcher"/>.
+/// Keeps the <see cref="HandlerLoad"/> of the node and of each handler. A message has a place until it starts, and its bytes until it ends. Guarded by the lock
+/// of <see cref="HandlerDispatcher"/>.
 /// </summary>
 internal sealed class LoadCounter(FlowLimits limits)
 {
@@ -12,13 +12,13 @@ internal sealed class LoadCounter(FlowLimits limits)
     /// <summary>About the size of its entry in the queue of one handler.</summary>
     private const int CopyOverhead = 128;
 
-    public Load Node { get; } = new();
+    public HandlerLoad Node { get; } = new();
 
-    /// <summary>The number of messages that wait for a slot or at a gate. Unlike <see cref="Load.Places"/>, it counts each copy.</summary>
+    /// <summary>The number of messages that wait for a slot or at a gate. Unlike <see cref="HandlerLoad.Places"/>, it counts each copy.</summary>
     public int Waiting { get; private set; }
 
     /// <summary>Takes the place and the bytes of a message, for all its copies.</summary>
-    public void TakeRoom(Load account, MessageContext context, int copies)
+    public void TakeRoom(HandlerLoad account, MessageContext context, int copies)
     {
         var bytes = BytesOf(context, copies);
         Node.Bytes += bytes;
@@ -81,7 +81,7 @@ internal sealed class LoadCounter(FlowLimits limits)
         handler.Load.Threads += count;
     }
 
-    private static Load AccountOf(in InboundMessage message) => message.Shared?.Account ?? message.Handler.Load;
+    private static HandlerLoad AccountOf(in InboundMessage message) => message.Shared?.Account ?? message.Handler.Load;
 
     private long BytesOf(MessageContext context, int copies)
     {

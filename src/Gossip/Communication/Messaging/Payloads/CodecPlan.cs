@@ -44,8 +44,8 @@ internal sealed class CodecPlan<T>
     /// <summary>Whether the application wrote the codec, or chose it for this type. It is never bypassed, because it may encrypt.</summary>
     public bool HasExplicitCodec { get; }
 
-    /// <inheritdoc cref="HotReload.Generation"/>
-    public int Generation { get; } = HotReload.Generation;
+    /// <inheritdoc cref="HotReloadHandler.Generation"/>
+    public int Generation { get; } = HotReloadHandler.Generation;
 
     public JsonTypeInfo<T>? Contract { get; }
 
@@ -76,7 +76,7 @@ internal sealed class CodecPlan<T>
 
     private JsonTypeInfo<T>? StoredContract => field ??= StoredContracts.Of(Contract);
 
-    public JsonTypeInfo<T>? ContractFor(ValueUse use) => use == ValueUse.Stored ? StoredContract : Contract;
+    public JsonTypeInfo<T>? ContractFor(ValuePurpose use) => use == ValuePurpose.Stored ? StoredContract : Contract;
 
     /// <summary>Whether MessagePack holds each value of a type exactly: numbers, text, times, and lists of them.</summary>
     private static bool IsSimple(Type type)

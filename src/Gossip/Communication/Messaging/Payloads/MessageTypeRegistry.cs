@@ -177,7 +177,7 @@ public sealed class MessageTypeRegistry
     /// <summary>Gets the number that the application chose for a type. Null if the type is known by a name.</summary>
     internal int? NumberOrNull<T>() => _byType.TryGetValue(typeof(T), out var found) ? Chosen(found) : null;
 
-    internal (int Number, MessagePayload Payload) Encode<T>(T value, ValueUse use = ValueUse.Sent)
+    internal (int Number, MessagePayload Payload) Encode<T>(T value, ValuePurpose use = ValuePurpose.Sent)
     {
         var format = Numbered<T>();
         return (format.Number, format.Encode(value, use));
@@ -191,7 +191,7 @@ public sealed class MessageTypeRegistry
     }
 
     /// <summary>Encodes a value that is stored or published. A topic selects the handlers, so the type needs no name.</summary>
-    internal (int Number, MessagePayload Payload) EncodeValue<T>(T value, ValueUse use = ValueUse.Sent)
+    internal (int Number, MessagePayload Payload) EncodeValue<T>(T value, ValuePurpose use = ValuePurpose.Sent)
     {
         var format = FormatOf<T>();
         return Chosen(format) is { } number
@@ -214,13 +214,13 @@ public sealed class MessageTypeRegistry
         return (number, payload.AsReply(known == 0 ? MessageTypeNames.NumberOf<T>() : known, headers: null));
     }
 
-    internal T Decode<T>(in MessagePayload payload, ValueUse use = ValueUse.Sent) =>
+    internal T Decode<T>(in MessagePayload payload, ValuePurpose use = ValuePurpose.Sent) =>
         payload.TryReadBuiltInType<T>(out var value) ? value : FormatOf<T>().Decode(payload, use);
 
     /// <inheritdoc cref="TypeFormat{T}.IsSentByOrleans"/>
     internal bool IsSentByOrleans<T>() => Orleans is not null && FormatOf<T>().IsSentByOrleans;
 
-    internal SizeLimit LimitOf(ValueUse use) => use == ValueUse.Stored ? StoreLimit : MessageLimit;
+    internal SizeLimit LimitOf(ValuePurpose use) => use == ValuePurpose.Stored ? StoreLimit : MessageLimit;
 
     /// <summary>
     /// Decodes a value from a packet buffer that will be reused, so the bytes are copied first. A struct without references cannot refer to the copy

@@ -4,7 +4,7 @@ using Gossip.Codecs;
 namespace Gossip.Messaging;
 
 /// <summary>What a value is written or read for.</summary>
-internal enum ValueUse
+internal enum ValuePurpose
 {
     Sent,
 
@@ -27,7 +27,7 @@ internal abstract class TypeFormat(IMessageCodec? codec)
     /// <summary>Throws a <see cref="MessageTypeException"/> if the type cannot be written with a codec.</summary>
     public abstract void Check(IMessageCodec candidate);
 
-    public abstract object? DecodeObject(in MessagePayload payload, ValueUse use);
+    public abstract object? DecodeObject(in MessagePayload payload, ValuePurpose use);
 }
 
 /// <inheritdoc/>
@@ -77,7 +77,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
     }
 
-    public MessagePayload Encode(T value, ValueUse use = ValueUse.Sent)
+    public MessagePayload Encode(T value, ValuePurpose use = ValuePurpose.Sent)
     {
         if (MessagePayload.TryFromBuiltInType(value, out var payload))
         {
@@ -90,7 +90,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
 
     /// <summary>Encodes a value into a buffer. The payload is valid only until that is disposed.</summary>
     /// <exception cref="MessageTooLargeException">The value is far beyond the limit. One that is near it is left to the caller's check.</exception>
-    public MessagePayload Borrow(T value, PayloadBuffer buffer, ValueUse use = ValueUse.Sent)
+    public MessagePayload Borrow(T value, PayloadBuffer buffer, ValuePurpose use = ValuePurpose.Sent)
     {
         if (MessagePayload.TryFromBuiltInType(value, out var payload))
         {
@@ -107,23 +107,23 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         }
     }
 
-    public override object? DecodeObject(in MessagePayload payload, ValueUse use) => Decode(payload, use);
+    public override object? DecodeObject(in MessagePayload payload, ValuePurpose use) => Decode(payload, use);
 
-    public T Decode(in MessagePayload payload, ValueUse use = ValueUse.Sent)
+    public T Decode(in MessagePayload payload, ValuePurpose use = ValuePurpose.Sent)
     {
         if (payload.Bundle is { } bundle && bundle.IsOf(MessageTypeNames.NumberOf<T>()))
         {
             return DecodeBundle(bundle, use);
         }
 
-        if (use == ValueUse.Sent && IsOwnCopy(payload))
+        if (use == ValuePurpose.Sent && IsOwnCopy(payload))
         {
             return Orleans!.DecodeUnchecked<T>(payload.Encoded);
         }
 
         var bare = payload;
         var derived =
-            use == ValueUse.Stored && StoredJsonClass.Remove(ref bare) is { } name ? types.FormatOf(ApplicationTypes.FindDerived(typeof(T), name)) : null;
+            use == ValuePurpose.Stored && StoredJsonClass.Remove(ref bare) is { } name ? types.FormatOf(ApplicationTypes.FindDerived(typeof(T), name)) : null;
         return derived is null ? DecodeOneForm(bare, use) : (T)derived.DecodeObject(bare, use)!;
     }
 
@@ -137,17 +137,17 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         && !ApplicationTypes.IsKnown(typeof(T), name)
         && Orleans is not null;
 
-    private T DecodeBundle(PayloadBundle bundle, ValueUse use) => Orleans switch
+    private T DecodeBundle(PayloadBundle bundle, ValuePurpose use) => Orleans switch
     {
         { } orleans when bundle.Common.Kind == PayloadKind.Orleans => orleans.DecodeUnchecked<T>(bundle.Common.Encoded),
-        { } orleans when !bundle.Orleans.IsEmpty => new BundleReader<T>(orleans, bundle, () => DecodeByName(bundle, ValueUse.SentByName)).Read(use),
+        { } orleans when !bundle.Orleans.IsEmpty => new BundleReader<T>(orleans, bundle, () => DecodeByName(bundle, ValuePurpose.SentByName)).Read(use),
         _ => DecodeByName(bundle, use),
     };
 
-    private T DecodeByName(PayloadBundle bundle, ValueUse use) =>
+    private T DecodeByName(PayloadBundle bundle, ValuePurpose use) =>
         FindDerived(bundle.EachName().FirstOrDefault()) is { } derived ? (T)derived.DecodeObject(bundle.Common, use)! : DecodeOneForm(bundle.Common, use);
 
-    private T DecodeOneForm(in MessagePayload payload, ValueUse use)
+    private T DecodeOneForm(in MessagePayload payload, ValuePurpose use)
     {
         var reader = (Codec?.Kind == payload.Kind ? Codec : types.FindCodec((int)payload.Kind)) ?? throw new PayloadException(
             payload.Kind == PayloadKind.Orleans ? DescribeRegistration() : $"The payload is {payload.Kind} and cannot be read as {typeof(T)}.");
@@ -160,8 +160,8 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         var plan = Plan is { Contract: null, Refusal: { } refusal } && !isRegistered
             ? throw new PayloadException(refusal.Message, refusal.InnerException)
             : Plan;
-        var options = (use == ValueUse.Stored ? EncodingOptions.Stored : EncodingOptions.None) | (
-            use != ValueUse.Sent && types.Orleans is not null ? EncodingOptions.ForGrainCalls : EncodingOptions.None);
+        var options = (use == ValuePurpose.Stored ? EncodingOptions.Stored : EncodingOptions.None) | (
+            use != ValuePurpose.Sent && types.Orleans is not null ? EncodingOptions.ForGrainCalls : EncodingOptions.None);
         return reader is IContractCodec byName ? byName.Read(payload.Encoded, plan.ContractFor(use), options) : reader.Decode(payload.Encoded, plan.Contract);
     }
 
@@ -181,7 +181,7 @@ internal sealed class TypeFormat<T>(MessageTypeRegistry types, bool isRegistered
         return found is { Codec: null } && found != this && typeof(T).IsAssignableFrom(found.Type) ? found : null;
     }
 
-    private CodecPlan<T> PlanFor(IMessageCodec chosen) => _plan is { } plan && plan.Codec == chosen && plan.Generation == HotReload.Generation
+    private CodecPlan<T> PlanFor(IMessageCodec chosen) => _plan is { } plan && plan.Codec == chosen && plan.Generation == HotReloadHandler.Generation
         ? plan
         : _plan = new(chosen, isChosen: Codec is not null, FindContract);
 

@@ -21,7 +21,7 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
 
     private ValueNames DeclaredNames => field ??= new(typeof(T));
 
-    public MessagePayload Write(T value, PayloadBuffer buffer, ValueUse use)
+    public MessagePayload Write(T value, PayloadBuffer buffer, ValuePurpose use)
     {
         var plan = format.Plan;
         (PayloadException? ByName, PayloadException? Orleans) problems = default;
@@ -40,7 +40,7 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
         {
             ({ } byName, { } orleans) => new PayloadException($"{orleans.Message} The value needs Orleans' form for this reason: {byName.Message}", orleans),
             ({ } byName, _) => new PayloadException($"{byName.Message} {(plan.Refusal is null ? "" : format.OrleansRefusal)}".TrimEnd(), byName.InnerException),
-            var (_, orleans) when use == ValueUse.Stored =>
+            var (_, orleans) when use == ValuePurpose.Stored =>
                 new($"{orleans!.Message} The value needs Orleans' form, because only that has all members with an [Id].", orleans),
             var (_, orleans) when plan.Refusal is null =>
                 new($"{orleans!.Message} To send it by the names of its members, add: {format.RegistrationLine}", orleans),
@@ -48,19 +48,19 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
         };
     }
 
-    private ReadOnlySpan<Format> FormsFor(CodecPlan<T> plan, ValueUse use) => use switch
+    private ReadOnlySpan<Format> FormsFor(CodecPlan<T> plan, ValuePurpose use) => use switch
     {
         _ when format.Orleans is null => [Format.ByName, Format.Json],
-        ValueUse.Sent when plan.PrefersOrleans && !plan.IsOpenToAnyClass => [Format.Orleans],
-        ValueUse.Sent when plan.PrefersOrleans => [Format.Orleans, Format.ByName],
-        ValueUse.SentByName => [Format.ByName, Format.Json, Format.Orleans],
-        ValueUse.Stored when plan.HidesMemberWithId => [Format.Orleans],
-        ValueUse.Stored when plan.OrleansKeepsMore => [Format.Orleans, Format.ByName, Format.Json],
+        ValuePurpose.Sent when plan.PrefersOrleans && !plan.IsOpenToAnyClass => [Format.Orleans],
+        ValuePurpose.Sent when plan.PrefersOrleans => [Format.Orleans, Format.ByName],
+        ValuePurpose.SentByName => [Format.ByName, Format.Json, Format.Orleans],
+        ValuePurpose.Stored when plan.HidesMemberWithId => [Format.Orleans],
+        ValuePurpose.Stored when plan.OrleansKeepsMore => [Format.Orleans, Format.ByName, Format.Json],
         _ => [Format.ByName, Format.Orleans, Format.Json],
     };
 
     /// <summary>Writes a form, and says why it does not keep the value. Returns null if it does.</summary>
-    private PayloadException? Validate(Format form, CodecPlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    private PayloadException? Validate(Format form, CodecPlan<T> plan, T value, PayloadBuffer buffer, ValuePurpose use)
     {
         try
         {
@@ -74,7 +74,7 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
         }
     }
 
-    private PayloadException? WriteByName(Format form, CodecPlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    private PayloadException? WriteByName(Format form, CodecPlan<T> plan, T value, PayloadBuffer buffer, ValuePurpose use)
     {
         if (form == Format.Json && !plan.IsLeftToLibrary)
         {
@@ -87,18 +87,19 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
             return null;
         }
 
-        var isStored = use == ValueUse.Stored;
+        var isStored = use == ValuePurpose.Stored;
         var options = (isStored ? EncodingOptions.Stored : EncodingOptions.None)
             | (isStored && plan.IsLeftToLibrary ? EncodingOptions.NamesClass : EncodingOptions.None)
-            | (use != ValueUse.SentByName && format.Orleans is not null ? EncodingOptions.HasOrleansForm : EncodingOptions.None)
+            | (use != ValuePurpose.SentByName && format.Orleans is not null ? EncodingOptions.HasOrleansForm : EncodingOptions.None)
             | (plan.HasExplicitCodec ? EncodingOptions.Chosen : EncodingOptions.None);
-        return ReadBack.Write(new NamedValue<T>(codec, value, plan.ContractFor(use), options), buffer, isStored ? types.WithHarmlessConverters : null);
+        return RoundTripValidator.Write(
+            new NamedValue<T>(codec, value, plan.ContractFor(use), options), buffer, isStored ? types.WithHarmlessConverters : null);
     }
 
     /// <summary>A message is what a grain call delivers. An entry must also return equal, and reveal nothing.</summary>
-    private PayloadException? WriteForOrleans(CodecPlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    private PayloadException? WriteForOrleans(CodecPlan<T> plan, T value, PayloadBuffer buffer, ValuePurpose use)
     {
-        var isStored = use == ValueUse.Stored;
+        var isStored = use == ValuePurpose.Stored;
         if (isStored && ValueDepth.IsTooDeepForOrleans(value))
         {
             return ValueDepth.TooDeep(typeof(T), ValueDepth.MaxInOrleansForm);
@@ -113,9 +114,9 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
     private PayloadException? CheckEntry(CodecPlan<T> plan, T value, ReadOnlyMemory<byte> written)
     {
         var rules = new ComparisonRules { StateOf = static layout => layout.StateForOrleans };
-        var check = new CopyCheck(typeof(T), rules, bytes => format.Orleans!.DecodeUnchecked<T>(bytes), WriteAgain);
+        var check = new RoundTripCheck(typeof(T), rules, bytes => format.Orleans!.DecodeUnchecked<T>(bytes), WriteAgain);
         var converters = plan.Contract?.Options.Converters.Where(static converter => SerializerAttributes.MayHide(converter.GetType())) ?? [];
-        return check.Validate(value, written, Describe) ?? Secrets.FindFirst(check.Layouts, FindLeak);
+        return check.Validate(value, written, Describe) ?? HiddenMemberAnalysis.FindFirst(check.Layouts, FindLeak);
 
         ReadOnlyMemory<byte> WriteAgain()
         {
@@ -144,9 +145,9 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
                 + $"Otherwise call MessageTypes.DeclareConverterHarmless<{converted.Name}>().")
             : null;
 
-    private MessagePayload Finish(Format form, CodecPlan<T> plan, T value, PayloadBuffer buffer, ValueUse use)
+    private MessagePayload Finish(Format form, CodecPlan<T> plan, T value, PayloadBuffer buffer, ValuePurpose use)
     {
-        if (form == Format.Json && use == ValueUse.Stored)
+        if (form == Format.Json && use == ValuePurpose.Stored)
         {
             StoredJsonClass.Add(buffer, value!.GetType());
         }
@@ -154,7 +155,7 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
         // A struct that is written by name gets no names, so that posting it allocates nothing.
         var hasNames =
             form == Format.Orleans
-                || (use != ValueUse.Stored && !plan.HasExplicitCodec && !typeof(T).IsValueType && !TypeOrigin.IsOfFramework(value!.GetType()));
+                || (use != ValuePurpose.Stored && !plan.HasExplicitCodec && !typeof(T).IsValueType && !TypeOrigin.IsOfFramework(value!.GetType()));
         var payload =
             new MessagePayload(form switch { Format.ByName => plan.Codec.Kind, Format.Orleans => PayloadKind.Orleans, _ => PayloadKind.Json }, buffer.Written);
         if (!hasNames)
@@ -165,26 +166,26 @@ internal sealed class ValueEncoder<T>(TypeFormat<T> format, MessageTypeRegistry 
         var namesOwnClass = form == Format.Orleans || IsReadableAsOwnClass(plan, value, payload, use);
         var names = namesOwnClass ? NamesOf(value) : DeclaredNames;
         return names.Numbers.Length > 0
-            ? new(new PayloadBundle(payload.Copy(), Orleans: default, names.Numbers) { OwnName = use == ValueUse.Stored ? default : names.Own })
+            ? new(new PayloadBundle(payload.Copy(), Orleans: default, names.Numbers) { OwnName = use == ValuePurpose.Stored ? default : names.Own })
             : payload;
     }
 
     /// <summary>A receiver reads the bytes as the class that the first name stands for. A format of the declared type can differ from that class's.</summary>
-    private bool IsReadableAsOwnClass(CodecPlan<T> plan, T value, MessagePayload written, ValueUse use) => plan.ConverterKind switch
+    private bool IsReadableAsOwnClass(CodecPlan<T> plan, T value, MessagePayload written, ValuePurpose use) => plan.ConverterKind switch
     {
         ConverterKind.ByAttributes => false,
         ConverterKind.Converted => value!.GetType() == typeof(T) || ReturnsEqual(value, written, use),
         _ => true,
     };
 
-    private bool ReturnsEqual(object value, MessagePayload written, ValueUse use)
+    private bool ReturnsEqual(object value, MessagePayload written, ValuePurpose use)
     {
         if (types.FormatOf(value.GetType()) is not { } own)
         {
             return false;
         }
 
-        var check = new CopyCheck(own.Type, ComparisonRules.Exact, _ => own.DecodeObject(written, use), () => written.Encoded);
+        var check = new RoundTripCheck(own.Type, ComparisonRules.Exact, _ => own.DecodeObject(written, use), () => written.Encoded);
         return check.Validate(value, written.Encoded, static _ => "") is null;
     }
 

@@ -53,9 +53,9 @@ internal readonly struct InboundMessage(HandlerEntry handler, MessageContext con
 /// </summary>
 /// <param name="account">The load of the handler against whose share of the queue the message counts.</param>
 /// <param name="copies">The number of handlers that get the message.</param>
-internal sealed class SharedQueueSlot(Load account, int copies)
+internal sealed class SharedQueueSlot(HandlerLoad account, int copies)
 {
-    public Load Account => account;
+    public HandlerLoad Account => account;
 
     public int Copies { get; } = copies;
 

@@ -33,7 +33,7 @@ internal sealed class MessageIntake(
     public bool HasBacklog => dispatcher.HasBacklog;
 
     /// <inheritdoc cref="HandlerDispatcher.RunBehindHandlers"/>
-    public void RunBehindHandlers(IChainedWork work) => dispatcher.RunBehindHandlers(work);
+    public void RunBehindHandlers(IOrderedWorkItem work) => dispatcher.RunBehindHandlers(work);
 
     /// <summary>Whether new messages are refused, because the node stops.</summary>
     public bool IsStopping => _stopping;
@@ -222,7 +222,7 @@ internal sealed class MessageIntake(
     /// </summary>
     private string? FindRefusal(HandlerDispatcher targetDispatcher, HandlerEntry handler, int size, bool mayWait)
     {
-        var admission = targetDispatcher.Judge(handler, size, mayWait);
+        var admission = targetDispatcher.Evaluate(handler, size, mayWait);
         if (admission.IsAccepted())
         {
             return null;

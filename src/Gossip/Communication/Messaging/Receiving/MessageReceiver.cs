@@ -11,7 +11,7 @@ namespace Gossip.Messaging;
 /// </summary>
 internal sealed class MessageReceiver(INodeContext host, LaneTable lanes, DatagramInbox datagrams, MessageIntake intake, MessagingCounters counters)
 {
-    private readonly DeliveryWindows _windows = new(counters);
+    private readonly DuplicateDetector _windows = new(counters);
 
     public void OnPacket(in PacketHeader header, ReadOnlySpan<byte> packet, ITransportConnection? connection)
     {
@@ -22,7 +22,7 @@ internal sealed class MessageReceiver(INodeContext host, LaneTable lanes, Datagr
         }
 
         var origin = new MessageOrigin(header.Sender, host.TimeProvider.GetInstant(), connection, Answers: null, lanes.Routing.View.IsGone(header.Sender));
-        using var postponed = new PostponedWork(runsHere: false);
+        using var postponed = new DeferredSchedulingScope(runsHere: false);
         var body = packet[PacketHeader.Size..];
         var reader = new WireReader(body);
         while (reader.Next())

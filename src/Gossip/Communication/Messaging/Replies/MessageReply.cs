@@ -53,7 +53,7 @@ public abstract class MessageReply
 
     internal static MessageReply Of(in MessagePayload payload, MessageTypeRegistry types) => new Received(payload, types);
 
-    internal abstract MessagePayload Encode(MessageTypeRegistry types, ValueUse use);
+    internal abstract MessagePayload Encode(MessageTypeRegistry types, ValuePurpose use);
 
     private protected abstract bool Is<T>();
 
@@ -64,7 +64,7 @@ public abstract class MessageReply
             ? value
             : throw new PayloadException($"The reply is {typeof(TValue)}, but {typeof(T)} was expected.");
 
-        internal override MessagePayload Encode(MessageTypeRegistry types, ValueUse use)
+        internal override MessagePayload Encode(MessageTypeRegistry types, ValuePurpose use)
         {
             var payload = new ReplyFormat<TValue>(types).Encode(content, use);
             return payload.AsReply(payload.ReplyType, Headers);
@@ -77,7 +77,7 @@ public abstract class MessageReply
     {
         public override T Read<T>() => new ReplyFormat<T>(receiverTypes).Decode(payload);
 
-        internal override MessagePayload Encode(MessageTypeRegistry types, ValueUse use) => payload;
+        internal override MessagePayload Encode(MessageTypeRegistry types, ValuePurpose use) => payload;
 
         private protected override bool Is<T>() => new ReplyFormat<T>(receiverTypes).Matches(payload);
     }

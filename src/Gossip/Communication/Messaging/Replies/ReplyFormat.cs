@@ -26,10 +26,10 @@ internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
         return mayNeedOrleans && !ReplyFormatSelector.HasOrleansForm(request) ? ReplyFormatSelector.AskForOrleans(options) : options;
     }
 
-    public MessagePayload Encode(T value, MessageContext request) => Encode(value, types.Orleans is null ? ValueUse.Sent : ReplyFormatSelector.Of(request));
+    public MessagePayload Encode(T value, MessageContext request) => Encode(value, types.Orleans is null ? ValuePurpose.Sent : ReplyFormatSelector.Of(request));
 
     /// <summary>Null has no type, and is MessagePack's nil with every codec.</summary>
-    public MessagePayload Encode(T value, ValueUse use)
+    public MessagePayload Encode(T value, ValuePurpose use)
     {
         if (value is null)
         {
@@ -67,7 +67,7 @@ internal readonly struct ReplyFormat<T>(MessageTypeRegistry types)
 
         if (FindRegisteredDerived(actual) is { } derived)
         {
-            return (T)derived.DecodeObject(reply, ValueUse.Sent)!;
+            return (T)derived.DecodeObject(reply, ValuePurpose.Sent)!;
         }
 
         throw new PayloadException(

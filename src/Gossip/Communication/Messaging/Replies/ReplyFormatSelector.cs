@@ -16,6 +16,6 @@ internal static class ReplyFormatSelector
         _ => options with { Headers = new Dictionary<string, string>(options.Headers, StringComparer.Ordinal) { [Header] = "" } },
     };
 
-    public static ValueUse Of(MessageContext request) =>
-        HasOrleansForm(request.Payload) || request.Headers.ContainsKey(Header) ? ValueUse.Sent : ValueUse.SentByName;
+    public static ValuePurpose Of(MessageContext request) =>
+        HasOrleansForm(request.Payload) || request.Headers.ContainsKey(Header) ? ValuePurpose.Sent : ValuePurpose.SentByName;
 }

@@ -10,7 +10,7 @@ namespace Gossip.Messaging;
 internal sealed class BestEffortSender(
     INodeContext host,
     LaneTable lanes,
-    BestEffortNumbers numbers,
+    BestEffortSequencer numbers,
     EnvelopeTransmitter transmitter,
     PayloadCompression compression,
     MessagingCounters counters,

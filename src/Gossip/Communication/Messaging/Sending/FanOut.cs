@@ -6,14 +6,14 @@ namespace Gossip.Messaging;
 /// <summary>
 /// A message to any number of nodes, this one included. It has a <see cref="TargetCall"/> for each, and its caller resumes once, after the last outcome.
 /// </summary>
-internal abstract class FanOut : IChainedWork
+internal abstract class FanOut : IOrderedWorkItem
 {
-    private readonly WorkChain _callers;
+    private readonly OrderedWorkQueue _callers;
     private CancellationTokenRegistration _cancellation;
     private Exception? _error;
     private int _open;
 
-    protected FanOut(WorkChain callers, int targets)
+    protected FanOut(OrderedWorkQueue callers, int targets)
     {
         _callers = callers;
         _open = targets + 1; // one more, until EndSending
@@ -102,8 +102,8 @@ internal abstract class FanOut : IChainedWork
     private SendResult Combine()
     {
         // Repeated sends mostly have the same outcomes. One of their peers keeps the last result, so that they allocate none.
-        var keeper = First.Peer ?? First.Next!.Peer;
-        if (keeper?.LastFanOutResult is { } last && HasOutcomesOf(last))
+        var provider = First.Peer ?? First.Next!.Peer;
+        if (provider?.LastFanOutResult is { } last && HasOutcomesOf(last))
         {
             return last;
         }
@@ -115,7 +115,7 @@ internal abstract class FanOut : IChainedWork
         }
 
         var result = new SendResult([.. targets]);
-        keeper?.LastFanOutResult = result;
+        provider?.LastFanOutResult = result;
         return result;
     }
 
@@ -137,7 +137,7 @@ internal abstract class FanOut : IChainedWork
 }
 
 /// <summary>A <see cref="FanOut"/> that converts the result and ends the measurement, because each further await would cost a state machine.</summary>
-internal sealed class FanOut<TResult>(WorkChain callers, int targets, Func<SendResult, TResult> convert) : FanOut(callers, targets)
+internal sealed class FanOut<TResult>(OrderedWorkQueue callers, int targets, Func<SendResult, TResult> convert) : FanOut(callers, targets)
 {
     private AsyncTaskMethodBuilder<TResult> _completion; // unlike a TaskCompletionSource, it is no further object
     private CallMeasurement _measurement;

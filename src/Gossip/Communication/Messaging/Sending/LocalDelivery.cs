@@ -59,10 +59,10 @@ internal sealed class LocalDelivery(INodeContext host, MessagingService messagin
     /// <summary>Waits for the reply of one of this node's handlers. Cancels the handler when the wait ends without one, or the node stops.</summary>
     public async Task<Answer> WaitAsync(LocalAnswerPath answer, CancellationTokenSource handling, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var onStop = messaging.Stopped.UnsafeRegister(static source => OpenRequests.Cancel((CancellationTokenSource)source!), handling);
+        using var onStop = messaging.Stopped.UnsafeRegister(static source => RequestCancellations.Cancel((CancellationTokenSource)source!), handling);
         try
         {
-            var time = GuardedTime.Unwrap(host.TimeProvider);
+            var time = GuardedTimeProvider.Unwrap(host.TimeProvider);
             return await answer.Task.WaitAsync(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
@@ -73,7 +73,7 @@ internal sealed class LocalDelivery(INodeContext host, MessagingService messagin
         {
             if (!answer.Task.IsCompleted)
             {
-                OpenRequests.Cancel(handling);
+                RequestCancellations.Cancel(handling);
             }
         }
     }

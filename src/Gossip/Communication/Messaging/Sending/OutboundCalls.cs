@@ -16,7 +16,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
     private readonly RequestPath _requests = new(messaging);
     private bool _hasLoggedSkip;
 
-    private AnySilo AnySilo => field ??= new(host, _sender, _sends, this);
+    private FailoverSender AnySilo => field ??= new(host, _sender, _sends, this);
 
     private LeaderCalls Leaders => field ??= new(host, messaging, _sends, this);
 
@@ -28,7 +28,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         var call = new OutboundCall<SendOptions>(target, Topic: null, type, payload, messaging.Hosted.WithDefaults(type, options));
         return target switch
         {
-            OneOf when MayMoveOn(target, type) => AnySilo.SendAsync(call, cancellationToken),
+            LoadBalancedTarget when MayMoveOn(target, type) => AnySilo.SendAsync(call, cancellationToken),
             LeaderTarget leader => Leaders.SendAsync(leader, call, cancellationToken),
             _ => _sends.RunAsync(call, cancellationToken),
         };
@@ -130,7 +130,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         messaging.ThrowIfStopping();
         _sender.ThrowIfSilosAreUnknown(target, type);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var recipients = target.IsGroup ? GroupRule.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
+        var recipients = target.IsGroup ? GroupDeliveryRule.Awaited(_sender.Resolve(target, type), out _) : _sender.Resolve(target, type);
         var requests = recipients.Select(recipient => AskAsync(recipient, linkedSource.Token)).ToArray();
         if (requests.Length == 0)
         {
@@ -162,7 +162,7 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
 
         async Task<GatheredReply<TReply>> AskAsync(Target.Recipient recipient, CancellationToken token)
         {
-            if (recipient is { Unfound: not null, Refusal: { } refusal })
+            if (recipient is { Undiscovered: not null, Refusal: { } refusal })
             {
                 return new GatheredReply<TReply>(recipient.Instance, refusal.ToException(recipient.Instance, type, timeout: default));
             }
@@ -198,20 +198,20 @@ internal sealed class OutboundCalls(MessagingService messaging, INodeContext hos
         return recipient.IsPresent ? recipient.ToTarget() : throw new MemberUnreachableException(recipient.Instance, recipient.Refusal?.Error);
     }
 
-    private bool MayMoveOn(Target target, int type) => target is OneOf { MovesOnFromAnyMember: true } || IsForSilos(type);
+    private bool MayMoveOn(Target target, int type) => target is LoadBalancedTarget { MovesOnFromAnyMember: true } || IsForSilos(type);
 
     private bool IsForSilos(int type) => MessageTypeNumber.IsApplication(type) && messaging.Silos.Routing.HasSilos;
 
     private bool IsIgnoredFailure(NodeInstance target, GossipException? error, ImmutableArray<Target.Recipient> recipients)
     {
         var routing = messaging.Silos.Routing;
-        if (error is MemberUnreachableException && GroupRule.WasDeadBefore(target, recipients, routing))
+        if (error is MemberUnreachableException && GroupDeliveryRule.WasDeadBefore(target, recipients, routing))
         {
             return true;
         }
 
         return error is RequestRefusedException or MemberUnreachableException or RequestTimeoutException
-            && GroupRule.IsIgnoredFailure(routing.StateOf(target), SendOutcome.Refused, ReasonOf(error));
+            && GroupDeliveryRule.IsIgnoredFailure(routing.StateOf(target), SendOutcome.Refused, ReasonOf(error));
     }
 
     private static FailureReason ReasonOf(GossipException error) => error is RequestRefusedException refused ? refused.Reason : FailureReason.Other;

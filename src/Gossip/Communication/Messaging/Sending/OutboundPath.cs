@@ -25,7 +25,7 @@ internal abstract class OutboundPath<TOptions, TResult>(MessagingService messagi
     {
         if (_hasSlotsForHops && CountsAsSend(call))
         {
-            HandlerCall.NoteSend();
+            HandlerCall.RecordSend();
         }
 
         var measurement = _instruments.Find(operation, call.Type, call.Topic)?.Begin(call.Payload.Size, roughStart: Instant.Zero) ?? default;

@@ -9,7 +9,7 @@ namespace Gossip.Messaging;
 internal sealed class RecipientCache(INodeContext node) : ResolutionCache<object, ImmutableArray<Target.Recipient>>
 {
     /// <summary>These outlast the views.</summary>
-    public RecentChoices Choices { get; } = new(node);
+    public BalancerState Choices { get; } = new(node);
 }
 
 /// <summary>Keeps what tags, topics or targets resolve to, until the state changes that they were resolved in. Thread-safe; reads take no lock.</summary>
@@ -17,7 +17,7 @@ internal sealed class RecipientCache(INodeContext node) : ResolutionCache<object
 internal class ResolutionCache<TKey, TValue>(IEqualityComparer<TKey>? comparer = null)
     where TKey : class
 {
-    /// <summary>The number of keys and recipients at which the cache starts anew. It bounds the memory, also when other nodes choose the keys.</summary>
+    /// <summary>The number of keys and recipients at which the cache starts over. It bounds the memory, also when other nodes choose the keys.</summary>
     private const int MaxWeight = 1 << 15;
 
     private Generation? _current;

@@ -6,7 +6,7 @@ namespace Gossip.Messaging;
 
 /// <summary>
 /// Checks a message, chooses the nodes of its <see cref="Target"/>, and passes it to the <see cref="MessageSender"/>. For a group, such as a tag, it applies
-/// the <see cref="GroupRule"/> before and after.
+/// the <see cref="GroupDeliveryRule"/> before and after.
 /// </summary>
 internal sealed class TargetSender(INodeContext host, SiloDirectory silos, MessageSender sender, BestEffortSender bestEffort, LocalDelivery own)
 {
@@ -37,7 +37,7 @@ internal sealed class TargetSender(INodeContext host, SiloDirectory silos, Messa
         var recipients = sender.Resolve(target, type);
         if (target.IsGroup && options.Delivery == Delivery.Reliable)
         {
-            recipients = GroupRule.Awaited(recipients, out var notAwaited);
+            recipients = GroupDeliveryRule.Awaited(recipients, out var notAwaited);
             SendWithoutWaiting(notAwaited, type, payload, options);
         }
 
@@ -60,7 +60,7 @@ internal sealed class TargetSender(INodeContext host, SiloDirectory silos, Messa
         foreach (var recipient in recipients)
         {
             CallMeasurement none = default;
-            _ = SendAsync(recipient.ToTarget(), type, payload.Copy(), GroupRule.ForNotAwaited(options), ref none, CancellationToken.None).AsTask();
+            _ = SendAsync(recipient.ToTarget(), type, payload.Copy(), GroupDeliveryRule.ForNotAwaited(options), ref none, CancellationToken.None).AsTask();
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed class TargetSender(INodeContext host, SiloDirectory silos, Messa
 
     /// <summary>A method of its own, so that other sends allocate no closure.</summary>
     private Func<SendResult, SendResult> CreateDeathFilter(ImmutableArray<Target.Recipient> recipients) =>
-        result => WithoutIgnoredFailures(GroupRule.WithoutEarlierDeaths(result, recipients, silos.Routing));
+        result => WithoutIgnoredFailures(GroupDeliveryRule.WithoutEarlierDeaths(result, recipients, silos.Routing));
 
     private SendResult WithoutIgnoredFailures(SendResult result)
     {
@@ -86,8 +86,8 @@ internal sealed class TargetSender(INodeContext host, SiloDirectory silos, Messa
         }
 
         var routing = silos.Routing;
-        var counted = GroupRule.WithoutIgnoredFailures(result, routing);
-        HandledRule.NoteView(counted, routing.View);
+        var counted = GroupDeliveryRule.WithoutIgnoredFailures(result, routing);
+        EnsureHandledRule.RecordView(counted, routing.View);
         return counted;
     }
 

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 
 namespace Gossip.Messaging;
 
-/// <summary>How a <see cref="OneOf"/> picks among equally available recipients. Thread-safe.</summary>
-internal abstract class Choice
+/// <summary>How a <see cref="LoadBalancedTarget"/> picks among equally available recipients. Thread-safe.</summary>
+internal abstract class BalancingStrategy
 {
     /// <summary>The key of the metadata that the choice compares, or null.</summary>
     public virtual string? NumberKey => null;
@@ -12,34 +12,34 @@ internal abstract class Choice
     public virtual bool MovesOnFromAnyMember => false;
 
     /// <summary>Gets the index of one of the candidates.</summary>
-    public abstract int Choose(ImmutableArray<Target.Recipient> candidates, RecentChoices recent);
+    public abstract int Choose(ImmutableArray<Target.Recipient> candidates, BalancerState recent);
 
     /// <summary>Gets a choice that continues from here, without changing this one.</summary>
-    public virtual Choice Copy() => this;
+    public virtual BalancingStrategy Copy() => this;
 }
 
-internal sealed class RandomChoice : Choice
+internal sealed class RandomStrategy : BalancingStrategy
 {
-    public static RandomChoice Instance { get; } = new();
+    public static RandomStrategy Instance { get; } = new();
 
-    public override int Choose(ImmutableArray<Target.Recipient> candidates, RecentChoices recent) => recent.Draw(candidates.Length);
+    public override int Choose(ImmutableArray<Target.Recipient> candidates, BalancerState recent) => recent.Draw(candidates.Length);
 }
 
 /// <summary>Takes the recipients in turn, in the order of their node ids.</summary>
-internal sealed class RoundRobinChoice : Choice
+internal sealed class RoundRobinStrategy : BalancingStrategy
 {
     private long _calls = -1;
 
-    public override int Choose(ImmutableArray<Target.Recipient> candidates, RecentChoices recent) =>
+    public override int Choose(ImmutableArray<Target.Recipient> candidates, BalancerState recent) =>
         (int)((ulong)Interlocked.Increment(ref _calls) % (ulong)candidates.Length);
 
-    public override Choice Copy() => new RoundRobinChoice { _calls = _calls };
+    public override BalancingStrategy Copy() => new RoundRobinStrategy { _calls = _calls };
 }
 
 /// <summary>
 /// Takes the less loaded of two random candidates. Senders do not know each other's choices, so they would all take the same member if each compared all.
 /// </summary>
-internal sealed class LeastChoice(string key) : Choice
+internal sealed class LeastLoadedStrategy(string key) : BalancingStrategy
 {
     /// <summary>Gives a choice of a member with twice the number the weight 2.5, and that of any busier one less than 4.</summary>
     private const double Steepness = 3;
@@ -51,7 +51,7 @@ internal sealed class LeastChoice(string key) : Choice
     public static double? NumberOf(Target.Recipient recipient, string key) =>
         recipient.Member!.Metadata.TryConvert(key, out double number) && double.IsFinite(number) ? number : null;
 
-    public override int Choose(ImmutableArray<Target.Recipient> candidates, RecentChoices recent)
+    public override int Choose(ImmutableArray<Target.Recipient> candidates, BalancerState recent)
     {
         var first = recent.Draw(candidates.Length);
         var second = candidates.Length == 1 ? first : (first + 1 + recent.Draw(candidates.Length - 1)) % candidates.Length;

@@ -25,9 +25,9 @@ internal abstract class MemberGroup : Target
         return recipients;
     }
 
-    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => routing.Unfound.IsEmpty
+    internal override IEnumerable<Recipient> Select(RoutingSnapshot routing) => routing.Undiscovered.IsEmpty
         ? SelectMembers(routing)
-        : SelectMembers(routing).Concat(routing.Unfound.Select(static silo => new Recipient(silo))).OrderBy(static recipient => recipient.Instance.Id);
+        : SelectMembers(routing).Concat(routing.Undiscovered.Select(static silo => new Recipient(silo))).OrderBy(static recipient => recipient.Instance.Id);
 
     private protected override Target AddSender() => new GroupWithSender(this);
 

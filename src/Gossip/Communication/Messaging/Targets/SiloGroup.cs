@@ -20,7 +20,7 @@ internal sealed class SiloGroup(string? tag) : MemberGroup
     // The routing state cannot decide this, because an Orleans client that is a member has one too.
     public override bool Includes(ClusterMember member) => SiloMetadata.AddressOf(member) is not null && (_tag is null || member.HasTag(_tag));
 
-    // Programs create this target anew for each message, and equal targets share their cached recipients.
+    // Programs create this target again for each message, and equal targets share their cached recipients.
     public override bool Equals(object? obj) => obj is SiloGroup other && other._tag == _tag;
 
     public override int GetHashCode() => HashCode.Combine(_tag);

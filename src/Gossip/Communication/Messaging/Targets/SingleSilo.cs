@@ -11,7 +11,7 @@ internal sealed class SingleSilo(string address) : Target
 
     internal override bool MayIncludeSender => true;
 
-    // Programs create this target anew for each message, and equal targets share their cached recipient.
+    // Programs create this target again for each message, and equal targets share their cached recipient.
     public override bool Equals(object? obj) => obj is SingleSilo other && other._address == _address;
 
     public override int GetHashCode() => StringComparer.Ordinal.GetHashCode(_address);
@@ -29,7 +29,7 @@ internal sealed class SingleSilo(string address) : Target
             return [Recipient.Of(routing, found)];
         }
 
-        var isActive = routing.Unfound.Any(silo => silo.Address == _address);
+        var isActive = routing.Undiscovered.Any(silo => silo.Address == _address);
         return [new Recipient(new UndiscoveredSilo(_address, isActive))];
     }
 }

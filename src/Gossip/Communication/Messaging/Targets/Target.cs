@@ -126,7 +126,7 @@ public abstract class Target
     public static Target Random(Target among)
     {
         ArgumentNullException.ThrowIfNull(among);
-        return OneOf.Create(among, RandomChoice.Instance);
+        return LoadBalancedTarget.Create(among, RandomStrategy.Instance);
     }
 
     /// <summary>
@@ -138,7 +138,7 @@ public abstract class Target
     public static Target RoundRobin(Target among)
     {
         ArgumentNullException.ThrowIfNull(among);
-        return OneOf.Create(among, new RoundRobinChoice());
+        return LoadBalancedTarget.Create(among, new RoundRobinStrategy());
     }
 
     /// <summary>Creates a target that picks a lightly loaded member of another target for each message, by a number in the members' metadata.</summary>
@@ -154,7 +154,7 @@ public abstract class Target
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
         ArgumentNullException.ThrowIfNull(among);
-        return OneOf.Create(among, new LeastChoice(key));
+        return LoadBalancedTarget.Create(among, new LeastLoadedStrategy(key));
     }
 
     /// <summary>Creates a target for the node that leads an election, such as that of <c>AddGossipLeaderService</c>. That can be the sender.</summary>
@@ -254,7 +254,7 @@ public abstract class Target
     internal virtual SelectorDescription? SelectorDescription => null;
 
     /// <summary>
-    /// Equal for targets that select the same members of a view, because programs create them anew for each message. Null if the view alone does not decide.
+    /// Equal for targets that select the same members of a view, because programs create them again for each message. Null if the view alone does not decide.
     /// </summary>
     internal virtual object? CacheKey => null;
 
@@ -287,15 +287,15 @@ public abstract class Target
         }
 
         public Recipient(UndiscoveredSilo silo)
-            : this(silo.Instance, Member: null) => Unfound = silo;
+            : this(silo.Instance, Member: null) => Undiscovered = silo;
 
         public RoutingState RoutingState { get; private init; }
 
         /// <summary>The silo that this recipient stands for, if gossip has not found its node.</summary>
-        public UndiscoveredSilo? Unfound { get; }
+        public UndiscoveredSilo? Undiscovered { get; }
 
         /// <summary>Null if the recipient is never chosen as any one of a group: it is dead, has left or is no member.</summary>
-        public Preference? Preference => Member is { IsPresent: true } ? RoutingState.PreferenceFor(Member) : null;
+        public RoutingPreference? Preference => Member is { IsPresent: true } ? RoutingState.PreferenceFor(Member) : null;
 
         /// <summary>The endpoint of the recipient. Valid only if <see cref="Refusal"/> is null.</summary>
         public NodeEndpoint Endpoint => IsClient ? NodeEndpoint.NotListening : Member!.Endpoint;
@@ -304,7 +304,7 @@ public abstract class Target
         public Answer? Refusal => Member switch
         {
             null when IsClient => null,
-            null => new Answer(SendOutcome.Unreachable, Unfound?.Error ?? "the node is not known"),
+            null => new Answer(SendOutcome.Unreachable, Undiscovered?.Error ?? "the node is not known"),
             { IsPresent: false } member => new Answer(SendOutcome.Left, $"the member's state is {member.State}"),
             _ => null,
         };
@@ -331,7 +331,7 @@ public abstract class Target
                 return Of(routing, member);
             }
 
-            return routing.FindUnfound(id) is { } silo ? new Recipient(silo) : new Recipient(new NodeInstance(id, 0), null);
+            return routing.FindUndiscovered(id) is { } silo ? new Recipient(silo) : new Recipient(new NodeInstance(id, 0), null);
         }
 
         /// <summary>Looks up an unknown recipient among the connected clients, because the cluster view does not contain clients.</summary>

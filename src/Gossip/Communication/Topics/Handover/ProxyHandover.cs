@@ -8,7 +8,7 @@ namespace Gossip.Topics;
 /// Hands the clients of a stopping member over to other members, the successors. First the clients subscribe there, then the publishers stop sending here,
 /// and then this member forwards the rest. So each publication takes at least one of the two paths, and <see cref="ProxyReceiver"/> drops second copies.
 /// </summary>
-internal sealed class ProxyHandover(INodeContext host, MessagingService messages, ClientProxies proxies, InterestTracker tracker, RouteReaders readers)
+internal sealed class ProxyHandover(INodeContext host, MessagingService messages, ClientProxies proxies, InterestTracker tracker, RouteReferenceCounter readers)
 {
     /// <summary>The share of the timeout at which a step ends, so that one silent node cannot use up the time of the later steps.</summary>
     private const double MoveShare = 0.6;

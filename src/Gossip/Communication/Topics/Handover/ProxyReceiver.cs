@@ -29,7 +29,7 @@ internal sealed class ProxyReceiver(INodeContext host, Func<NodeInstance, bool> 
     private readonly List<NodeInstance> _unfinished = []; // the former proxies that still forward, oldest first
     private readonly List<(RoutedMessage Message, Publication Publication)> _held = [];
     private Dictionary<NodeInstance, ulong> _latestBeforeMove = [];
-    private PublicationCopies? _copies; // null outside a handover
+    private PublicationDeduplicator? _copies; // null outside a handover
     private NodeInstance _lastProxy;
     private Instant _formerSeenAt;
     private long _heldBytes;

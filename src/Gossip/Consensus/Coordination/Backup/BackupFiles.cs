@@ -26,7 +26,7 @@ internal static class BackupFiles
             T result;
             await using (file.ConfigureAwait(false))
             {
-                AbandonedFiles.RemoveBeside(path, now: File.GetLastWriteTimeUtc(file.SafeFileHandle));
+                TempFileCleaner.RemoveBeside(path, now: File.GetLastWriteTimeUtc(file.SafeFileHandle));
                 result = await write(file).ConfigureAwait(false);
                 DiskFlush.FlushFile(file.SafeFileHandle);
                 File.Move(temporary, path, overwrite: true); // before closing it, or another export could remove it as abandoned
@@ -61,7 +61,7 @@ internal static class BackupFiles
     }
 
     private static string GetTemporaryName(string path) =>
-        $"{path}.{RandomNumberGenerator.GetHexString(RandomNameLength, lowercase: true)}{AbandonedFiles.Suffix}";
+        $"{path}.{RandomNumberGenerator.GetHexString(RandomNameLength, lowercase: true)}{TempFileCleaner.Suffix}";
 
     /// <summary>The file has no buffer, because frames are large, and so that a flush of its handle covers all writes.</summary>
     private static FileStream Create(string path)

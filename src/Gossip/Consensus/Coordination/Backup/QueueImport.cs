@@ -3,10 +3,10 @@ using Gossip.Wire;
 
 namespace Gossip.Coordination;
 
-/// <summary>Imports the entries of queues. They are appended anew, in the order of their places, because a running reader never looks back.</summary>
+/// <summary>Imports the entries of queues. They are appended again, in the order of their places, because a running reader never looks back.</summary>
 internal sealed class QueueImport(StoreQueues queues)
 {
-    /// <summary>The entries that the store lacks. A <see cref="QueuedCopy"/> comes after its original in a backup, and replaces it.</summary>
+    /// <summary>The entries that the store lacks. A <see cref="RequeuedEntry"/> comes after its original in a backup, and replaces it.</summary>
     private readonly Dictionary<(string Queue, long Place), byte[]> _missing = [];
 
     /// <summary>The size of the entries that will be appended.</summary>
@@ -30,7 +30,7 @@ internal sealed class QueueImport(StoreQueues queues)
         if (Bytes <= CoordinationLimits.MaxBacklogBytes)
         {
             var version = long.Parse(entry.Key.AsSpan(^QueueRules.Digits..), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
-            var copy = QueuedCopy.Of(entry.ToStored() with { Version = version });
+            var copy = RequeuedEntry.Of(entry.ToStored() with { Version = version });
             _missing[(QueueRules.QueueOf(entry.Key)!, copy.Place)] = copy.Value.ToArray();
         }
     }

@@ -56,7 +56,7 @@ internal sealed class StoreImport(GossipStore store, CoordinationSource source, 
     }
 
     /// <summary>A file comes first, because the copy can be as large as the store.</summary>
-    private static Stream CreateCopy() => BackupFiles.TryCreateTemporary() ?? (Stream)new MemoryCopy();
+    private static Stream CreateCopy() => BackupFiles.TryCreateTemporary() ?? (Stream)new ChunkedMemoryBuffer();
 
     private static async ValueTask PlanAsync(ImportPlan plan, ImmutableArray<BackupEntry> entries)
     {

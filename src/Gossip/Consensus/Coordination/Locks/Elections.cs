@@ -6,7 +6,7 @@ using Gossip.Runtime;
 namespace Gossip.Coordination;
 
 /// <summary>Runs the elections in which this node is a candidate. An election is a lock, and the lock's holder is the leader.</summary>
-internal sealed class Elections(INodeContext node, LockUsage usage)
+internal sealed class Elections(INodeContext node, LockInstrumentation usage)
 {
     /// <summary>This node's current terms as leader, by election name.</summary>
     private readonly ConcurrentDictionary<string, Term> _terms = new(StringComparer.Ordinal);

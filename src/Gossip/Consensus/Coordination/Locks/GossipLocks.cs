@@ -21,7 +21,7 @@ public sealed class GossipLocks : IGossipLocks
     {
         _node = node;
         _source = source;
-        Usage = new LockUsage(node, source);
+        Usage = new LockInstrumentation(node, source);
         _elections = new Elections(node, Usage);
         if (messages is not null)
         {
@@ -31,7 +31,7 @@ public sealed class GossipLocks : IGossipLocks
         }
     }
 
-    internal LockUsage Usage { get; }
+    internal LockInstrumentation Usage { get; }
 
     /// <inheritdoc/>
     public async Task<GossipLock> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -86,14 +86,14 @@ public sealed class GossipLocks : IGossipLocks
     public async Task<LockHolder?> FindAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return (await _source.ReadAsync(new ReadQuestion(ReadKind.Holder, name), cancellationToken).ConfigureAwait(false)).Holders.FirstOrDefault();
+        return (await _source.ReadAsync(new StoreQuery(ReadKind.Holder, name), cancellationToken).ConfigureAwait(false)).Holders.FirstOrDefault();
     }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<LockHolder>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        return [.. (await _source.ReadAllAsync(new ReadQuestion(ReadKind.Holders, prefix), cancellationToken).ConfigureAwait(false)).Holders];
+        return [.. (await _source.ReadAllAsync(new StoreQuery(ReadKind.Holders, prefix), cancellationToken).ConfigureAwait(false)).Holders];
     }
 
     /// <inheritdoc/>
@@ -102,7 +102,7 @@ public sealed class GossipLocks : IGossipLocks
         ArgumentNullException.ThrowIfNull(name);
         var isFirst = true;
         LockHolder? last = null;
-        await foreach (var answer in _source.WatchAsync(_node, () => new ReadQuestion(ReadKind.Holder, name), cancellationToken).ConfigureAwait(false))
+        await foreach (var answer in _source.WatchAsync(_node, () => new StoreQuery(ReadKind.Holder, name), cancellationToken).ConfigureAwait(false))
         {
             var holder = answer.Holders.FirstOrDefault();
             if (isFirst || holder?.Token != last?.Token)

@@ -40,7 +40,7 @@ internal sealed class LeaderRequests(INodeContext node, MessagingService message
     private async Task<NodeInstance?> AskMemberAsync(string election, CancellationToken cancellationToken)
     {
         var members = node.View.Present
-            .Where(static member => member is { IsLocal: false, IsSuspected: false } && member.SystemMetadata.ContainsKey(NodeTable.Role.Keys.Notice))
+            .Where(static member => member is { IsLocal: false, IsSuspected: false } && member.SystemMetadata.ContainsKey(NodeTable.Role.Keys.Announcement))
             .ToList();
         if (members.Count == 0)
         {

@@ -2,7 +2,7 @@ using Gossip.Primitives;
 
 namespace Gossip.Coordination;
 
-/// <summary>The operations that a <see cref="LockAgent"/> has sent, each with the callback for its result. The result is null after a timeout.</summary>
+/// <summary>The operations that a <see cref="LockClient"/> has sent, each with the callback for its result. The result is null after a timeout.</summary>
 internal sealed class LockOperations(LockOutbox outbox)
 {
     /// <summary>How long an operation other than a renewal may take. After that, it is sent again if it is still needed.</summary>

@@ -3,20 +3,20 @@ using Gossip.Primitives;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// The output of a <see cref="LockAgent"/>: operations to send, and results to report to callers. After each call to the agent, its owner processes the lists
+/// The output of a <see cref="LockClient"/>: operations to send, and results to report to callers. After each call to the agent, its owner processes the lists
 /// and clears them.
 /// </summary>
 internal sealed class LockOutbox
 {
     /// <summary>
-    /// Operations to send, each with a ticket (its local id) and a deadline. Pass each result, with its ticket, to <see cref="LockAgent.OnResult"/>.
+    /// Operations to send, each with a ticket (its local id) and a deadline. Pass each result, with its ticket, to <see cref="LockClient.OnResult"/>.
     /// </summary>
     public List<(Ticket Ticket, CoordinationChange Change, Instant Deadline)> Changes { get; } = [];
 
     /// <summary>Status changes of lock requests, to report to the callers that made them.</summary>
     public List<LockUpdate> Updates { get; } = [];
 
-    /// <summary>The results of <see cref="LockAgent.Confirm"/>: for each call, whether a renewal of the lease confirmed that the lock is held.</summary>
+    /// <summary>The results of <see cref="LockClient.Confirm"/>: for each call, whether a renewal of the lease confirmed that the lock is held.</summary>
     public List<(Ticket Ticket, bool IsConfirmed)> Confirmed { get; } = [];
 
     public void Clear()

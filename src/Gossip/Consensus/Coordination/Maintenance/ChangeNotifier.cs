@@ -22,7 +22,7 @@ internal sealed class ChangeNotifier
     /// <summary>The prefixes and locks that each node watches.</summary>
     public WatchFilter Filter { get; } = new();
 
-    /// <summary>The notifications to send. After each call to the agreement engine, the host sends them and clears the list.</summary>
+    /// <summary>The notifications to send. After each call to the Paxos engine, the host sends them and clears the list.</summary>
     public List<(NodeInstance To, CoordinationEvent Event)> Events { get; } = [];
 
     public Instant NextDeadline => _pendingSince is null ? Instant.Never : _watchersNotifiedAt + MinInterval;

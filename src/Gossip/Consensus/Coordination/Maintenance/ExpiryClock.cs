@@ -6,7 +6,8 @@ namespace Gossip.Coordination;
 internal sealed class ExpiryClock
 {
     /// <summary>
-    /// How often the clock is committed while there are entries with a time to live. A new coordinator that gets no note continues from the last commit.
+    /// How often the clock is committed while there are entries with a time to live. A new coordinator that gets no timer snapshot continues from the last
+    /// commit.
     /// </summary>
     public static readonly TimeSpan CommitPeriod = TimeSpan.FromSeconds(1);
 

@@ -11,7 +11,7 @@ namespace Gossip.Coordination;
 /// </remarks>
 internal sealed class LeaseTimers
 {
-    /// <summary>The largest number of leases in a note. It keeps the messages of a round small.</summary>
+    /// <summary>The largest number of leases in a timer snapshot. It keeps the messages of a round small.</summary>
     private const int MaxNotedLeases = 32;
 
     /// <summary>The interval at which the coordinator checks the time.</summary>
@@ -25,7 +25,7 @@ internal sealed class LeaseTimers
 
     private readonly Dictionary<long, TimeSpan> _renewedAt = [];
 
-    /// <summary>The leases for the next note: those that have gone longest without a renewal.</summary>
+    /// <summary>The leases for the next timer snapshot: those that have gone longest without a renewal.</summary>
     private long[] _notedLeases = [];
 
     /// <summary>The time of the last check, on the node's monotonic clock. All other times here are measured in <see cref="_runningTime"/>.</summary>
@@ -52,11 +52,11 @@ internal sealed class LeaseTimers
     }
 
     /// <summary>Continues the timers of the previous coordinator.</summary>
-    public void ContinueFrom(TimerSnapshot note, TimeSpan age)
+    public void ContinueFrom(TimerSnapshot metadata, TimeSpan age)
     {
         var notedAt = _runningTime - TimeSpan.Min(age, LongestGap);
-        _pausedSince = notedAt - note.Paused;
-        foreach (var (lease, silence) in note.Silences)
+        _pausedSince = notedAt - metadata.Paused;
+        foreach (var (lease, silence) in metadata.Silences)
         {
             _renewedAt[lease] = notedAt - silence;
         }

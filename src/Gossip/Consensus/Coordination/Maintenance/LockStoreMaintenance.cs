@@ -36,10 +36,10 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor) : IRegisterMaint
     private readonly ChangeNotifier _notifier = new();
     private bool _isPaused;
 
-    /// <summary>Whether this coordinator has got no note, and has not yet looked how long the voters were down.</summary>
+    /// <summary>Whether this coordinator has got no timer snapshot, and has not yet looked how long the voters were down.</summary>
     private bool _mayFollowOutage;
 
-    /// <summary>Whether nothing in the state can expire, so that the coordinator needs neither ticks nor notes.</summary>
+    /// <summary>Whether nothing in the state can expire, so that the coordinator needs neither ticks nor timer snapshots.</summary>
     private bool _isIdle;
 
     /// <summary>When this node opened the store, as a <see cref="CoordinationChange.Floor"/>.</summary>
@@ -53,23 +53,23 @@ internal sealed class LockStoreMaintenance(Func<long> getFloor) : IRegisterMaint
 
     public Instant NextDeadline => _isIdle ? _notifier.NextDeadline : Instant.Min(_leases.NextDeadline, _notifier.NextDeadline);
 
-    public void OnBecameCoordinator(Instant now, RoundMetadata? note)
+    public void OnBecameCoordinator(Instant now, RoundMetadata? metadata)
     {
         _isIdle = false;
         _notifier.Reset();
         _leases.Restart(now);
         _clock.Set(now, TimeSpan.Zero);
-        _mayFollowOutage = note is null;
-        if (note is { Age.Ticks: <= TimerSnapshot.MaxTicks } && TimerSnapshot.Read(note.Body.Span) is { } timers)
+        _mayFollowOutage = metadata is null;
+        if (metadata is { Age.Ticks: <= TimerSnapshot.MaxTicks } && TimerSnapshot.Read(metadata.Body.Span) is { } timers)
         {
-            _leases.ContinueFrom(timers, note.Age);
-            _clock.Set(now, timers.Clock + note.Age);
+            _leases.ContinueFrom(timers, metadata.Age);
+            _clock.Set(now, timers.Clock + metadata.Age);
         }
     }
 
     public void OnReplaced() => _notifier.Reset();
 
-    public ReadOnlyMemory<byte> CreateNote(Instant now)
+    public ReadOnlyMemory<byte> CreateRoundMetadata(Instant now)
     {
         if (_isIdle)
         {

@@ -16,23 +16,23 @@ internal sealed record TimerSnapshot(TimeSpan Clock, TimeSpan Paused, ImmutableA
     /// <summary>Belongs to the <see cref="LeaseField"/> before it.</summary>
     private const int SilenceField = 4;
 
-    /// <summary>The limit of all times in a note, so that no sum of them overflows.</summary>
+    /// <summary>The limit of all times in a timer snapshot, so that no sum of them overflows.</summary>
     public const long MaxTicks = long.MaxValue / 8;
 
     public byte[] Encode() => WireEncoding.Encode(
         this,
-        static (ref WireWriter writer, TimerSnapshot note) =>
+        static (ref WireWriter writer, TimerSnapshot metadata) =>
         {
-            writer.Number(ClockField, (ulong)note.Clock.Ticks);
-            writer.Number(PausedField, (ulong)note.Paused.Ticks);
-            foreach (var (lease, silence) in note.Silences)
+            writer.Number(ClockField, (ulong)metadata.Clock.Ticks);
+            writer.Number(PausedField, (ulong)metadata.Paused.Ticks);
+            foreach (var (lease, silence) in metadata.Silences)
             {
                 writer.Number(LeaseField, (ulong)lease);
                 writer.Number(SilenceField, (ulong)silence.Ticks);
             }
         });
 
-    /// <summary>Decodes a note. Returns null if it is malformed.</summary>
+    /// <summary>Decodes a timer snapshot. Returns null if it is malformed.</summary>
     public static TimerSnapshot? Read(ReadOnlySpan<byte> bytes)
     {
         ulong clock = 0, paused = 0, lease = 0, silence = 0;

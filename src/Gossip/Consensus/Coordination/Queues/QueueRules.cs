@@ -48,8 +48,8 @@ internal static class QueueRules
     /// <summary>Gets the name of the stream provider that an entry of a queue belongs to.</summary>
     public static string ProviderOf(string key) => Uri.UnescapeDataString(key[Prefix.Length..].Split('/')[0]);
 
-    /// <summary>Gets the earliest <see cref="QueuedCopy.QueuedAt"/> among the first entries of the queues, or zero.</summary>
-    public static long FindOldest(StoreEntries store) => ListFirsts(store).Select(static first => QueuedCopy.Of(first).QueuedAt).DefaultIfEmpty().Min();
+    /// <summary>Gets the earliest <see cref="RequeuedEntry.QueuedAt"/> among the first entries of the queues, or zero.</summary>
+    public static long FindOldest(StoreEntries store) => ListFirsts(store).Select(static first => RequeuedEntry.Of(first).QueuedAt).DefaultIfEmpty().Min();
 
     /// <summary>Lists the first entry of each queue, and reads no other.</summary>
     public static IEnumerable<StoredEntry> ListFirsts(StoreEntries store)

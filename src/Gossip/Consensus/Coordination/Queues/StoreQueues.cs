@@ -56,11 +56,11 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
 
     /// <summary>Reads the entries of a queue in order, and then those that are appended. It waits through outages, and ends when the node stops.</summary>
     /// <remarks>
-    /// The first answer has all entries, and <see cref="ReadAnswer.ReplacesChanges"/>. So has the first answer of a store that replaces this one.
+    /// The first answer has all entries, and <see cref="StoreQueryResult.ReplacesChanges"/>. So has the first answer of a store that replaces this one.
     /// </remarks>
-    public async IAsyncEnumerable<ReadAnswer> FollowAsync(string queue, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<StoreQueryResult> FollowAsync(string queue, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        ReadAnswer? seen = null;
+        StoreQueryResult? seen = null;
         var isReplaced = true;
         while (isReplaced)
         {
@@ -83,12 +83,12 @@ internal sealed class StoreQueues(INodeContext node, CoordinationSource source)
             }
         }
 
-        ReadQuestion Ask() => new(ReadKind.Entries, queue) { From = QueueRules.KeyOf(queue, (seen?.Version ?? 0) + 1) };
+        StoreQuery Ask() => new(ReadKind.Entries, queue) { From = QueueRules.KeyOf(queue, (seen?.Version ?? 0) + 1) };
     }
 
     /// <summary>Lists the keys and versions of the entries that a queue has.</summary>
-    public ValueTask<ReadAnswer> ListKeysAsync(string queue, CancellationToken cancellationToken) =>
-        source.ReadAllAsync(new ReadQuestion(ReadKind.Keys, queue), cancellationToken);
+    public ValueTask<StoreQueryResult> ListKeysAsync(string queue, CancellationToken cancellationToken) =>
+        source.ReadAllAsync(new StoreQuery(ReadKind.Keys, queue), cancellationToken);
 
     /// <summary>Removes at most <see cref="CoordinationLimits.MaxEdits"/> entries. Some may be gone already.</summary>
     public async Task RemoveAsync(IEnumerable<string> keys, CancellationToken cancellationToken)

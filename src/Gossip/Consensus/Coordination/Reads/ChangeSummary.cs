@@ -24,7 +24,7 @@ internal sealed partial record ChangeSummary(
         ImmutableArray<KeySpan> keys = [.. changedKeys.Distinct()];
         ImmutableArray<WatchedName> locks = [.. changedLocks?.Select(static name => new WatchedName(name, IsLock: true)) ?? []];
         var bytes = keys.Sum(static span => SizeOf(span.First) + SizeOf(span.Last)) + locks.Sum(static name => SizeOf(name.Name));
-        return bytes > ReadQuestion.PageBytes ? null : new ChangeSummary(keys, locks, AreLocksKnown: changedLocks is not null);
+        return bytes > StoreQuery.PageBytes ? null : new ChangeSummary(keys, locks, AreLocksKnown: changedLocks is not null);
     }
 
     private static int SizeOf(string name) => Encoding.UTF8.GetByteCount(name);

@@ -8,7 +8,7 @@ namespace Gossip.Coordination;
 /// <param name="Watched">All that the sender watches. Empty if it wants to be notified of every change.</param>
 [WireMessage]
 internal readonly partial record struct CoordinationInquiry(
-    [Field(1)] ReadQuestion? Page, [Field(2, MaxCount = CoordinationInquiry.MaxWatched)] ImmutableArray<WatchedName> Watched)
+    [Field(1)] StoreQuery? Page, [Field(2, MaxCount = CoordinationInquiry.MaxWatched)] ImmutableArray<WatchedName> Watched)
 {
     /// <summary>
     /// The greatest number of names, and the greatest size of the message. A node that watches more announces a <see cref="WatchPrefixSet"/>.

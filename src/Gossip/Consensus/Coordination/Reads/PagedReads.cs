@@ -14,7 +14,7 @@ internal static class PagedReads
     public static async IAsyncEnumerable<StorePage> ListAsync(
         this ICoordinationReader reader, string prefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        for (var question = new ReadQuestion(ReadKind.Entries, prefix); question is not null;)
+        for (var question = new StoreQuery(ReadKind.Entries, prefix); question is not null;)
         {
             var page = await reader.ReadAsync(question, cancellationToken).ConfigureAwait(false);
             question = page.Next;
@@ -23,11 +23,11 @@ internal static class PagedReads
     }
 
     /// <summary>Reads all pages of an answer, and joins them.</summary>
-    public static async ValueTask<ReadAnswer> ReadAllAsync(this ICoordinationReader reader, ReadQuestion question, CancellationToken cancellationToken)
+    public static async ValueTask<StoreQueryResult> ReadAllAsync(this ICoordinationReader reader, StoreQuery question, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
-            List<ReadAnswer> pages = [await reader.ReadAsync(question, cancellationToken).ConfigureAwait(false)];
+            List<StoreQueryResult> pages = [await reader.ReadAsync(question, cancellationToken).ConfigureAwait(false)];
             try
             {
                 while (pages[^1].Next is { } next)
@@ -35,7 +35,7 @@ internal static class PagedReads
                     pages.Add(await reader.ReadAsync(next, cancellationToken).ConfigureAwait(false));
                 }
 
-                return ReadAnswer.Join(pages);
+                return StoreQueryResult.Join(pages);
             }
             catch (CoordinationUnavailableException) when (attempt < MaxAttempts)
             {

@@ -23,12 +23,12 @@ internal sealed class ReadHandler : IReadQueryHandler
 
     public int SnapshotCount => _snapshots.Count;
 
-    public byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question) => ReadQuestion.TryRead(question, out var read)
+    public byte[] Answer(Instant now, RegisterValue value, ReadOnlySpan<byte> question) => StoreQuery.TryRead(question, out var read)
         ? Answer(now, read with { Snapshot = value.Position.Digest.Low }, (CoordinationState)value.State, value.HistoryId.Incarnation)
         : [];
 
     /// <summary>Answers the question for a further page. The answer is empty if the snapshot was dropped.</summary>
-    public byte[] AnswerPage(Instant now, ReadQuestion question) =>
+    public byte[] AnswerPage(Instant now, StoreQuery question) =>
         _snapshots.TryGetValue(question.Snapshot, out var snapshot) ? Answer(now, question, snapshot.State, snapshot.Register) : [];
 
     /// <summary>Drops the snapshots that are unused, or too far from the node's current state.</summary>
@@ -45,7 +45,7 @@ internal sealed class ReadHandler : IReadQueryHandler
         }
     }
 
-    private byte[] Answer(Instant now, ReadQuestion question, CoordinationState state, Guid register)
+    private byte[] Answer(Instant now, StoreQuery question, CoordinationState state, Guid register)
     {
         var answer = question.Answer(state, register);
         if (answer.Next is not null)

@@ -13,7 +13,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 {
     private readonly LockStoreMaintenance _maintenance;
     private readonly ReadHandler _readHandler;
-    private readonly Feed<long> _versions = new(-1); // the highest version number that this node knows
+    private readonly ObservableValue<long> _versions = new(-1); // the highest version number that this node knows
     private readonly TimeProvider _time;
     private readonly TimeSpan _operationTimeout;
     private readonly Task _dispatching;
@@ -27,16 +27,16 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
         _maintenance = new LockStoreMaintenance(GetFloor);
         _readHandler = new ReadHandler { StartedAt = _maintenance.StartedAt };
         var lockStoreSetup = setup with { Maintenance = _maintenance, Answerer = _readHandler };
-        Agreement = new RegisterHost(node, NodeCoordination.Role, lockStoreSetup, storage, metrics, this);
-        Reads = new NodeReads(node, Agreement, _operationTimeout, _maintenance.StartedAt);
-        Locks = new NodeLocks(node, Agreement, options, Encode, _versions);
-        Watches = new NodeWatches(Agreement, Reads, Locks, _versions);
+        Register = new RegisterHost(node, NodeCoordination.Role, lockStoreSetup, storage, metrics, this);
+        Reads = new NodeReads(node, Register, _operationTimeout, _maintenance.StartedAt);
+        Locks = new NodeLocks(node, Register, options, Encode, _versions);
+        Watches = new NodeWatches(Register, Reads, Locks, _versions);
         _dispatching = Scheduler.For(_time).Start(Watches.DispatchAsync);
         _cleanupTask = Scheduler.For(_time).Start(CleanUpWhenEndedAsync);
-        Agreement.Start();
+        Register.Start();
     }
 
-    public RegisterHost Agreement { get; }
+    public RegisterHost Register { get; }
 
     public NodeLocks Locks { get; }
 
@@ -46,7 +46,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 
     public async ValueTask<CoordinationResult> WriteAsync(CoordinationChange write, CancellationToken cancellationToken)
     {
-        var answer = await Agreement.ChangeAsync(Encode(write), _operationTimeout, cancellationToken).ConfigureAwait(false);
+        var answer = await Register.ChangeAsync(Encode(write), _operationTimeout, cancellationToken).ConfigureAwait(false);
         if (!OperationFormat.TryReadResult(answer.Span, out var result))
         {
             return new CoordinationResult(CoordinationOutcome.Unsupported, 0);
@@ -60,7 +60,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     {
         foreach (var (to, coordinationEvent) in _maintenance.Events)
         {
-            Agreement.Router.SendEvent(to, coordinationEvent.Encode());
+            Register.Router.SendEvent(to, coordinationEvent.Encode());
         }
 
         _maintenance.Events.Clear();
@@ -72,7 +72,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
         Watches.OnBatch(register.Incarnation);
         if (_readHandler.SnapshotCount > 0)
         {
-            _readHandler.Expire(Agreement.Pump.Now, Agreement.Held?.State as CoordinationState);
+            _readHandler.Expire(Register.Pump.Now, Register.Held?.State as CoordinationState);
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Agreement.DisposeAsync().ConfigureAwait(false);
+        await Register.DisposeAsync().ConfigureAwait(false);
         await _cleanupTask.ConfigureAwait(false);
         await _dispatching.ConfigureAwait(false);
     }
@@ -139,7 +139,7 @@ internal sealed class CoordinationHost : IRegisterExtension, IAsyncDisposable
     /// <summary>Marks all locks as lost once the register's processing loop has ended, because nothing renews the lease after that.</summary>
     private async Task CleanUpWhenEndedAsync()
     {
-        await Strand.ResumeCall(Agreement.Pump.Ended, CancellationToken.None).ConfigureAwait(false);
+        await Strand.ResumeCall(Register.Pump.Ended, CancellationToken.None).ConfigureAwait(false);
         _versions.Complete();
         await Locks.DisposeAsync().ConfigureAwait(false);
     }

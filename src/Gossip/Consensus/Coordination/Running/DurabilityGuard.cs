@@ -20,13 +20,13 @@ internal sealed class DurabilityGuard(INodeContext node)
             return;
         }
 
-        if (host.Agreement.Voters is null)
+        if (host.Register.Voters is null)
         {
             // A node that has just started learns the voters from its first answer.
-            await host.Reads.ReadAsync(new ReadQuestion(ReadKind.Version), cancellationToken).ConfigureAwait(false);
+            await host.Reads.ReadAsync(new StoreQuery(ReadKind.Version), cancellationToken).ConfigureAwait(false);
         }
 
-        if (host.Agreement.Voters is not { } voters || !WouldBeLost(voters))
+        if (host.Register.Voters is not { } voters || !WouldBeLost(voters))
         {
             return;
         }
@@ -45,7 +45,7 @@ internal sealed class DurabilityGuard(INodeContext node)
     /// <exception cref="InvalidOperationException">The store would lose the entries of its queues.</exception>
     public void CheckQueues(CoordinationHost host)
     {
-        if (host.Agreement.Voters is { } voters && WouldBeLost(voters))
+        if (host.Register.Voters is { } voters && WouldBeLost(voters))
         {
             throw new InvalidOperationException(
                 "The events were not published: no member has a data directory, so they would be lost when all nodes stop. "
@@ -63,13 +63,14 @@ internal sealed class DurabilityGuard(INodeContext node)
             return true;
         }
 
-        var answer = await host.Reads.ReadAsync(new ReadQuestion(ReadKind.Entry, key), cancellationToken).ConfigureAwait(false);
+        var answer = await host.Reads.ReadAsync(new StoreQuery(ReadKind.Entry, key), cancellationToken).ConfigureAwait(false);
         return answer.Entries is [not { BoundTo: 0, Expires.Ticks: 0 }];
     }
 
-    private static PaxosAnnouncement? NoticeOf(ClusterMember? member) => member is null ? null : PeerDirectory.ReadNotice(member, NodeTable.Role.Keys.Notice);
+    private static PaxosAnnouncement? AnnouncementOf(ClusterMember? member) =>
+        member is null ? null : PeerDirectory.ReadAnnouncement(member, NodeTable.Role.Keys.Announcement);
 
-    /// <summary>Reads the notices once for each view, and not for each write.</summary>
+    /// <summary>Reads the announcements once for each view, and not for each write.</summary>
     private bool WouldBeLost(Configuration voters)
     {
         var view = node.View;
@@ -79,8 +80,8 @@ internal sealed class DurabilityGuard(INodeContext node)
         }
 
         // A member with a directory is about to get the votes.
-        var wouldBeLost = voters.Acceptors.Any(voter => NoticeOf(view.Find(voter.Node)) is { RefusesLoss: true })
-            && !view.Present.Any(static member => NoticeOf(member) is { IsDurable: true, IsObserver: false });
+        var wouldBeLost = voters.Acceptors.Any(voter => AnnouncementOf(view.Find(voter.Node)) is { RefusesLoss: true })
+            && !view.Present.Any(static member => AnnouncementOf(member) is { IsDurable: true, IsObserver: false });
         _last = new Finding(view, voters, wouldBeLost);
         return wouldBeLost;
     }

@@ -14,8 +14,8 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
 
     /// <summary>Gets the register that members announce by gossip, if any. Its voters may have changed since the hidden table row was written.</summary>
     public RegisterOrigin? FindAnnouncedOrigin() => new PeerDirectory(Role.Keys).Read(node.View)
-        .Where(static peer => peer is { IsPresent: true, Notice: { Configuration: not null, HistoryId.IsNone: false } })
-        .Select(static peer => new RegisterOrigin(peer.Notice!.HistoryId, peer.Notice.Configuration!))
+        .Where(static peer => peer is { IsPresent: true, Announcement: { Configuration: not null, HistoryId.IsNone: false } })
+        .Select(static peer => new RegisterOrigin(peer.Announcement!.HistoryId, peer.Announcement.Configuration!))
         .MaxBy(static origin => (origin.HistoryId.Ordinal, origin.Configuration.Epoch));
 
     /// <summary>
@@ -53,14 +53,14 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
     public RegisterOrigin? FindLastKnownOrigin()
     {
         var peers = new PeerDirectory(Role.Keys).Read(node.View);
-        var holders = peers.Where(static peer => peer is { IsPresent: true, Notice.HistoryId.IsNone: false });
-        if (holders.MaxBy(static peer => peer.Notice!.HistoryId.Ordinal) is not { Notice.HistoryId: var historyId } holder)
+        var holders = peers.Where(static peer => peer is { IsPresent: true, Announcement.HistoryId.IsNone: false });
+        if (holders.MaxBy(static peer => peer.Announcement!.HistoryId.Ordinal) is not { Announcement.HistoryId: var historyId } holder)
         {
             return null;
         }
 
-        var voters = peers.Where(peer => peer.Notice?.HistoryId == historyId)
-            .Select(static peer => peer.Notice!.Configuration).MaxBy(static last => last?.Epoch)
+        var voters = peers.Where(peer => peer.Announcement?.HistoryId == historyId)
+            .Select(static peer => peer.Announcement!.Configuration).MaxBy(static last => last?.Epoch)
             ?? throw new TableRecoveryException(
                 $"this node cannot learn the voters of the {Role.Name}: call {nameof(GossipNode)}.{nameof(GossipNode.RecoverAsync)} on {holder}");
         return new RegisterOrigin(historyId, voters);
@@ -94,9 +94,10 @@ internal sealed class LockStoreFinder(INodeContext node, NodeTable table, Seeded
         }
 
         var candidates = engine.Peers.Values
-            .Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true })
+            .Where(static peer => peer is { IsPresent: true, Announcement.OffersVote: true })
             .Select(static peer =>
-                new VoterCandidate(new AcceptorId(peer.Id, peer.Notice!.ReplicaId), peer.Notice.Zone, peer.Notice.BootstrapIndex >= 0, peer.Notice.IsDurable))
+                new VoterCandidate(
+                    new(peer.Id, peer.Announcement!.ReplicaId), peer.Announcement.Zone, peer.Announcement.BootstrapIndex >= 0, peer.Announcement.IsDurable))
             .ToList();
         if (self.OffersVote)
         {

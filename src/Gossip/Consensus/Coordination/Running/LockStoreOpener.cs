@@ -40,11 +40,11 @@ internal sealed class LockStoreOpener : IAsyncDisposable
         _random = random;
         _scheduler = Scheduler.For(node.TimeProvider);
         _format = new CoordinationFormat(options.LeaseTime);
-        Monitor = new UsageMonitor(node, () => Host?.Agreement);
+        Monitor = new UsageMonitor(node, () => Host?.Register);
         Finder = new LockStoreFinder(node, table, random);
         var storageSettings = settings with { DamagePolicy = DamagePolicy.Replace, TableStorage = table.Agreement.DurableStorage };
         _directory = new LockStoreDirectory(node, storageSettings, table.Agreement.Setup.Acceptor.ReplicaId, _format, random);
-        table.Agreement.Conceded = () => Host?.Agreement.Pump.Post(static (engine, now) => engine.Abandon(now));
+        table.Agreement.Conceded = () => Host?.Register.Pump.Post(static (engine, now) => engine.Abandon(now));
     }
 
     /// <summary>The host that runs the register on this node. Null until the node has opened the register.</summary>
@@ -180,22 +180,22 @@ internal sealed class LockStoreOpener : IAsyncDisposable
             PreferredVoters = () => _table.Agreement.Voters,
         };
         var host = new CoordinationHost(_node, setup, storage, _options, _settings.Metrics);
-        host.Agreement.BatchHandled = (engine, view) =>
+        host.Register.BatchHandled = (engine, view) =>
         {
             ReportFirstMajority(engine);
             CheckConfirmation(engine);
             EndForgottenLocks(engine, view, host);
         };
         Volatile.Write(ref _host, host);
-        host.Agreement.OnViewChanged(_node.View); // a view change between the host's creation and the line above was not forwarded
+        host.Register.OnViewChanged(_node.View); // a view change between the host's creation and the line above was not forwarded
         if (isAbandoned)
         {
-            host.Agreement.Pump.Post(static (engine, now) => engine.Abandon(now));
+            host.Register.Pump.Post(static (engine, now) => engine.Abandon(now));
         }
 
         if (tableSetup.OffersVote)
         {
-            _monitor = _scheduler.Start(() => Monitor.RunAsync(host.Agreement));
+            _monitor = _scheduler.Start(() => Monitor.RunAsync(host.Register));
         }
 
         return host;

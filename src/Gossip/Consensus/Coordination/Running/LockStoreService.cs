@@ -25,9 +25,9 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
     private volatile bool _isOpening;
     private volatile Exception? _openError;
 
-    public PacketKind? Packets => PacketKind.Agreement;
+    public PacketKind? Packets => PacketKind.Paxos;
 
-    public bool IsBusy => Host?.Agreement.IsBusy == true;
+    public bool IsBusy => Host?.Register.IsBusy == true;
 
     private static RegisterRole Role => NodeCoordination.Role;
 
@@ -49,13 +49,13 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
     {
         if (Host is { } host)
         {
-            host.Agreement.OnViewChanged(view);
+            host.Register.OnViewChanged(view);
             if (!node.SpreadsMetadata && IsUnknownToMembers(view) && TryClaimSearch())
             {
                 _search = _scheduler.Start(() => RecreateAsync(host));
             }
         }
-        else if (view.Members.Any(static member => member.SystemMetadata.ContainsKey(Role.Keys.Notice)))
+        else if (view.Members.Any(static member => member.SystemMetadata.ContainsKey(Role.Keys.Announcement)))
         {
             StartSearch();
         }
@@ -69,7 +69,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
     {
         if (Host is { } host)
         {
-            host.Agreement.OnPacket(header, packet, connection);
+            host.Register.OnPacket(header, packet, connection);
         }
         else if (PaxosPacket.KindOf(packet) >= Role.FirstMessageKind)
         {
@@ -77,17 +77,17 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
         }
     }
 
-    public void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => Host?.Agreement.OnUndeliverable(to, packet);
+    public void OnUndeliverable(NodeEndpoint to, ReadOnlySpan<byte> packet) => Host?.Register.OnUndeliverable(to, packet);
 
-    public void OnLinkEvent(LinkEvent linkEvent) => Host?.Agreement.OnLinkEvent(linkEvent);
+    public void OnLinkEvent(LinkEvent linkEvent) => Host?.Register.OnLinkEvent(linkEvent);
 
-    public void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint) => Host?.Agreement.OnConnectionReplaced(peer, endpoint);
+    public void OnConnectionReplaced(NodeInstance peer, NodeEndpoint endpoint) => Host?.Register.OnConnectionReplaced(peer, endpoint);
 
-    public Task LeaveAsync(CancellationToken deadline) => Host?.Agreement.LeaveAsync(deadline) ?? Task.CompletedTask;
+    public Task LeaveAsync(CancellationToken deadline) => Host?.Register.LeaveAsync(deadline) ?? Task.CompletedTask;
 
     public void Rejoin()
     {
-        Host?.Agreement.Rejoin();
+        Host?.Register.Rejoin();
         Host?.Locks.Reopen();
     }
 
@@ -100,8 +100,8 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
             return isOpening ? DescribeOpening() : DescribeUnopened();
         }
 
-        await opener.Monitor.RefreshAsync(host.Agreement, cancellationToken).ConfigureAwait(false);
-        return await host.Agreement.GetStatusAsync(cancellationToken).ConfigureAwait(false) with { StoreUsage = opener.Monitor.Usage };
+        await opener.Monitor.RefreshAsync(host.Register, cancellationToken).ConfigureAwait(false);
+        return await host.Register.GetStatusAsync(cancellationToken).ConfigureAwait(false) with { StoreUsage = opener.Monitor.Usage };
     }
 
     public async ValueTask DisposeAsync()
@@ -177,10 +177,10 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
 
     private static bool IsUnknownToMembers(ClusterView view) =>
         view.Members.Where(static member => member is { IsLocal: false, IsPresent: true }).ToList() is { Count: > 0 } members
-        && !members.Exists(static member => member.SystemMetadata.ContainsKey(Role.Keys.Notice));
+        && !members.Exists(static member => member.SystemMetadata.ContainsKey(Role.Keys.Announcement));
 
     /// <summary>
-    /// Creates the register anew for a client that has outlived it, which happens when all members restart without data. Members do not create the register
+    /// Creates the register again for a client that has outlived it, which happens when all members restart without data. Members do not create the register
     /// until they use it themselves. The client switches to the new register once its voters announce it.
     /// </summary>
     private async Task RecreateAsync(CoordinationHost host)
@@ -192,7 +192,7 @@ internal sealed class LockStoreService(INodeContext node, NodeTable table, LockS
                 var origin = await opener.Finder.FindOriginAsync(createIfMissing: true, node.Stopped).ConfigureAwait(false);
                 foreach (var voter in origin!.Configuration.Acceptors.Select(voter => node.View.Find(voter.Node)).OfType<ClusterMember>())
                 {
-                    host.Agreement.Router.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
+                    host.Register.Router.SendEvent(voter.Instance, default(CoordinationEvent).Encode()); // any packet makes a member open the register
                 }
             }
             catch (GossipException e) when (!IsStopping)

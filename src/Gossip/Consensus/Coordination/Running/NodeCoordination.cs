@@ -15,7 +15,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
 {
     /// <summary>
     /// The height (version number) of the lock store is announced only when it reaches the next multiple of this number. Announcing each height would cause
-    /// gossip for every operation. Other nodes need the height only to replace a lock store that has lost its majority for good.
+    /// gossip for every operation. Other nodes need the height only to replace a lock store that has lost its majority permanently.
     /// </summary>
     private const long HeightStep = 1 << 20;
 
@@ -23,13 +23,13 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
 
     private readonly Scheduler _scheduler = Scheduler.For(node.TimeProvider);
     private readonly DurabilityGuard? _durabilityGuard = acceptsLoss ? null : new(node);
-    private readonly StoreUpgrader _growth = new(node);
+    private readonly StoreUpgrader _upgrader = new(node);
 
     public static RegisterRole Role { get; } = new(
         "store",
         "locks",
         static state => ((CoordinationState)state).Bytes,
-        new RegisterGossipKeys("coordination", "coordination.version", HeightStep, NodeTable.Role.Keys.Notice),
+        new RegisterGossipKeys("coordination", "coordination.version", HeightStep, NodeTable.Role.Keys.Announcement),
         MessageKind.CoordinationRequest,
         static (message, mayHaveHappened) => new CoordinationUnavailableException(message, mayHaveHappened),
         static message => new CoordinationUnavailableException(message, mayHaveHappened: false),
@@ -58,7 +58,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
             catch (CoordinationLimitException) when (!hasMadeRoom)
             {
                 hasMadeRoom = true;
-                await _growth.EnlargeAsync(Host!, cancellationToken).ConfigureAwait(false);
+                await _upgrader.EnlargeAsync(Host!, cancellationToken).ConfigureAwait(false);
             }
             catch (CoordinationUnavailableException) when (timeout == Timeout.InfiniteTimeSpan && opener.UsableHost is null)
             {
@@ -67,7 +67,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         }
     }
 
-    public ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken) =>
+    public ValueTask<StoreQueryResult> ReadAsync(StoreQuery question, CancellationToken cancellationToken) =>
         opener.UsableHost is { } host ? host.Reads.ReadAsync(question, cancellationToken) : OpenAndReadAsync(question, cancellationToken);
 
     public async ValueTask<CoordinationResult> WriteAsync(WriteStore write, CancellationToken cancellationToken)
@@ -80,13 +80,13 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
 
         if (write.FindLargeValue() is not null || write.HasTimeToLive) // only a large store counts the time of an outage
         {
-            await _growth.EnlargeAsync(host, cancellationToken).ConfigureAwait(false);
+            await _upgrader.EnlargeAsync(host, cancellationToken).ConfigureAwait(false);
         }
 
         var result = await host.WriteAsync(write, cancellationToken).ConfigureAwait(false);
         if (result is { Outcome: CoordinationOutcome.Full, Share: null })
         {
-            await _growth.EnlargeAsync(host, cancellationToken).ConfigureAwait(false);
+            await _upgrader.EnlargeAsync(host, cancellationToken).ConfigureAwait(false);
             result = await host.WriteAsync(write, cancellationToken).ConfigureAwait(false);
         }
 
@@ -97,11 +97,11 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
     {
         var host = await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false);
         _durabilityGuard?.CheckQueues(host);
-        await _growth.EnlargeAsync(host, cancellationToken).ConfigureAwait(false);
+        await _upgrader.EnlargeAsync(host, cancellationToken).ConfigureAwait(false);
         return await host.WriteAsync(append, cancellationToken).ConfigureAwait(false);
     }
 
-    public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<StoreQueryResult> WatchAsync(Func<StoreQuery> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var host = await WaitForHostAsync(cancellationToken).ConfigureAwait(false);
         await foreach (var answer in host.Watches.WatchAsync(ask, cancellationToken).ConfigureAwait(false))
@@ -111,7 +111,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
     }
 
     public async Task EnlargeAsync(CancellationToken cancellationToken) =>
-        await _growth.EnlargeAsync(await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        await _upgrader.EnlargeAsync(await GetOrCreateHostAsync(cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
 
     public async ValueTask<bool> TryRaiseVersionAsync(long above, CancellationToken cancellationToken)
     {
@@ -144,7 +144,7 @@ internal sealed class NodeCoordination(INodeContext node, LockStoreOpener opener
         return await opener.OpenAsync(createIfMissing: false, lastKnown, cancellationToken).ConfigureAwait(false);
     }
 
-    private async ValueTask<ReadAnswer> OpenAndReadAsync(ReadQuestion question, CancellationToken cancellationToken) =>
+    private async ValueTask<StoreQueryResult> OpenAndReadAsync(StoreQuery question, CancellationToken cancellationToken) =>
         await GetHostAsync(createIfMissing: false, cancellationToken).ConfigureAwait(false) is { } host
             ? await host.Reads.ReadAsync(question, cancellationToken).ConfigureAwait(false)
             : question.Answer(CoordinationState.Empty, Guid.Empty); // a read, such as a dashboard's, does not create the register

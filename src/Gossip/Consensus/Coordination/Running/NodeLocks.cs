@@ -6,7 +6,7 @@ using Gossip.Runtime;
 namespace Gossip.Coordination;
 
 /// <summary>
-/// Runs a node's <see cref="LockAgent"/> and completes users' lock requests. The agent runs on the pump (the serial processing loop) of the lock store,
+/// Runs a node's <see cref="LockClient"/> and completes users' lock requests. The agent runs on the pump (the serial processing loop) of the lock store,
 /// which is the replicated register that holds all locks. All locks of a node depend on one lease, which the agent renews.
 /// </summary>
 internal sealed class NodeLocks : IAsyncDisposable
@@ -20,13 +20,13 @@ internal sealed class NodeLocks : IAsyncDisposable
     private readonly RegisterHost _register;
     private readonly PaxosPump _pump;
     private readonly Func<CoordinationChange, byte[]> _encode;
-    private readonly Feed<long> _versions;
+    private readonly ObservableValue<long> _versions;
     private readonly TimeSpan _operationTimeout;
 
     /// <summary>The holders of a forgotten store probably use this node's lease time or the default one.</summary>
     private readonly TimeSpan _forgottenLease;
     private readonly LockOutbox _outbox = new();
-    private readonly LockAgent _agent;
+    private readonly LockClient _agent;
     private readonly Dictionary<long, HeldLock> _locks = [];
     private readonly Dictionary<Ticket, TaskCompletionSource<bool>> _confirmations = [];
     private readonly Scheduler _scheduler;
@@ -44,7 +44,7 @@ internal sealed class NodeLocks : IAsyncDisposable
     /// <param name="options">The lease time, and the timeout of a call to the register.</param>
     /// <param name="encode">Encodes an operation.</param>
     /// <param name="versions">Gets the lock store's version from each result.</param>
-    public NodeLocks(INodeContext node, RegisterHost register, TableOptions options, Func<CoordinationChange, byte[]> encode, Feed<long> versions)
+    public NodeLocks(INodeContext node, RegisterHost register, TableOptions options, Func<CoordinationChange, byte[]> encode, ObservableValue<long> versions)
     {
         _node = node;
         _register = register;
@@ -53,7 +53,7 @@ internal sealed class NodeLocks : IAsyncDisposable
         _versions = versions;
         _operationTimeout = options.OperationTimeout;
         _forgottenLease = TimeSpan.Max(options.LeaseTime, CoordinationLimits.DefaultLeaseTime);
-        _agent = new LockAgent(register.Setup.Self, register.Setup.Address.ToString(), options.LeaseTime, _outbox) { GetQuarantine = GetQuarantine };
+        _agent = new LockClient(register.Setup.Self, register.Setup.Address.ToString(), options.LeaseTime, _outbox) { GetQuarantine = GetQuarantine };
         _scheduler = Scheduler.For(node.TimeProvider);
         _timer = new DeadlineTimer(_scheduler, _pump.Clock, () => Post(() => _agent.OnTick(_pump.Clock.Now)));
     }

@@ -15,7 +15,7 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
     private readonly ConcurrentDictionary<(NodeId Source, ulong Tag), TaskCompletionSource<ReadOnlyMemory<byte>>> _pages = [];
     private ulong _lastTag;
 
-    public async ValueTask<ReadAnswer> ReadAsync(ReadQuestion question, CancellationToken cancellationToken)
+    public async ValueTask<StoreQueryResult> ReadAsync(StoreQuery question, CancellationToken cancellationToken)
     {
         if (question.State is { } state)
         {
@@ -42,7 +42,7 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
 
     public void OnReply(NodeId from, InquiryReply reply) => _pages.GetValueOrDefault((from, reply.Tag))?.TrySetResult(reply.Body);
 
-    private ReadAnswer Read(ReadQuestion question, ClientResult result)
+    private StoreQueryResult Read(StoreQuery question, ClientResult result)
     {
         if (result.Value is { State: CoordinationState state } value)
         {
@@ -55,15 +55,15 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
             mayHaveHappened: false);
     }
 
-    private static ReadAnswer Answer(ReadQuestion question, CoordinationState state, Guid incarnation)
+    private static StoreQueryResult Answer(StoreQuery question, CoordinationState state, Guid incarnation)
     {
         var answer = question.Answer(state, incarnation);
         return answer.Next is { } next ? answer with { Next = next with { State = state, Register = incarnation } } : answer;
     }
 
-    private static ReadAnswer? Decode(ReadOnlyMemory<byte> bytes, NodeId source)
+    private static StoreQueryResult? Decode(ReadOnlyMemory<byte> bytes, NodeId source)
     {
-        if (bytes.IsEmpty || !ReadAnswer.TryRead(bytes.Span, out var answer))
+        if (bytes.IsEmpty || !StoreQueryResult.TryRead(bytes.Span, out var answer))
         {
             return null;
         }
@@ -72,7 +72,7 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
     }
 
     /// <summary>Returns an empty buffer if the source is gone, or does not answer in time.</summary>
-    private async Task<ReadOnlyMemory<byte>> FetchPageAsync(ReadQuestion question, CancellationToken cancellationToken)
+    private async Task<ReadOnlyMemory<byte>> FetchPageAsync(StoreQuery question, CancellationToken cancellationToken)
     {
         var inquiry = new Inquiry(new CoordinationInquiry(question, []).Encode()) { Tag = Interlocked.Increment(ref _lastTag) };
         var reply = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -91,7 +91,7 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
                 }
 
                 register.Router.Inquire(question.Source, inquiry);
-                await ((Task)page).WaitAsync(delay < remaining ? delay : remaining, GuardedTime.Unwrap(node.TimeProvider), CancellationToken.None)
+                await ((Task)page).WaitAsync(delay < remaining ? delay : remaining, GuardedTimeProvider.Unwrap(node.TimeProvider), CancellationToken.None)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

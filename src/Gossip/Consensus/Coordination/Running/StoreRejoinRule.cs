@@ -10,6 +10,7 @@ internal static class StoreRejoinRule
 {
     /// <summary>Whether most of the table's voters use the same store as this node.</summary>
     public static bool IsConfirmed(HistoryId store, Configuration tableVoters, NodeId self, IReadOnlyDictionary<NodeId, PaxosPeer> peers) =>
-        tableVoters.Acceptors.Count(voter => voter.Node == self || peers.GetValueOrDefault(voter.Node)?.Notice?.HistoryId.Incarnation == store.Incarnation)
+        tableVoters.Acceptors.Count(
+            voter => voter.Node == self || peers.GetValueOrDefault(voter.Node)?.Announcement?.HistoryId.Incarnation == store.Incarnation)
         >= tableVoters.Majority;
 }

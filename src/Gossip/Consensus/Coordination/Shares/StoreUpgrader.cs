@@ -16,7 +16,7 @@ internal sealed class StoreUpgrader(INodeContext node)
     /// <inheritdoc cref="ICoordination.EnlargeAsync" path="/summary"/>
     public async Task EnlargeAsync(CoordinationHost host, CancellationToken cancellationToken)
     {
-        var register = await host.Agreement.Pump.InvokeAsync(static (engine, _) => engine.HistoryId.Incarnation, cancellationToken).ConfigureAwait(false);
+        var register = await host.Register.Pump.InvokeAsync(static (engine, _) => engine.HistoryId.Incarnation, cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
             if (register != Guid.Empty && register == _largeRegister)

@@ -33,7 +33,7 @@ internal sealed partial record UsageAnnouncement([Field(1)] long Version, [Field
         OldestEvent = QueueRules.FindOldest(state.Store),
     };
 
-    /// <summary>Reads the notices of the other members that are present.</summary>
+    /// <summary>Reads the announcements of the other members that are present.</summary>
     public static IEnumerable<UsageAnnouncement> ReadAll(ClusterView view) => view.Members.Select(ReadFrom).OfType<UsageAnnouncement>();
 
     public byte[] Encode() => WireEncoding.Encode(this, Write);

@@ -66,7 +66,7 @@ internal sealed class UsageMonitor(INodeContext node, Func<RegisterHost?> getReg
         }
     }
 
-    /// <summary>Compares two notices without their versions, because the version rises with every write.</summary>
+    /// <summary>Compares two announcements without their versions, because the version rises with every write.</summary>
     private static bool HasUsageChanged(UsageAnnouncement? announced, UsageAnnouncement? current)
     {
         if (announced is null || current is null)

@@ -24,7 +24,7 @@ public sealed class GossipStore : IGossipStore
     internal static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_525);
 
     private readonly INodeContext _node;
-    private readonly StoreValueEncoder _forms;
+    private readonly StoreValueEncoder _encoder;
     private readonly CoordinationSource _source;
     private readonly MessageTypeRegistry _types;
     private readonly bool _hidesLibraryEntries;
@@ -35,7 +35,7 @@ public sealed class GossipStore : IGossipStore
         _node = node;
         _source = source;
         _types = types;
-        _forms = new StoreValueEncoder(types);
+        _encoder = new StoreValueEncoder(types);
         _hidesLibraryEntries = true;
         Queues = new StoreQueues(node, source);
         Unrestricted = new(this);
@@ -48,7 +48,7 @@ public sealed class GossipStore : IGossipStore
         _node = restricted._node;
         _source = restricted._source;
         _types = restricted._types;
-        _forms = restricted._forms;
+        _encoder = restricted._encoder;
         Queues = restricted.Queues;
         Unrestricted = this;
     }
@@ -66,7 +66,7 @@ public sealed class GossipStore : IGossipStore
     {
         ArgumentNullException.ThrowIfNull(key);
         ThrowIfReserved(key);
-        var answer = await _source.ReadAsync(new ReadQuestion(ReadKind.Entry, key), cancellationToken).ConfigureAwait(false);
+        var answer = await _source.ReadAsync(new StoreQuery(ReadKind.Entry, key), cancellationToken).ConfigureAwait(false);
         return ToPublicEntry(answer.Entries.FirstOrDefault(Shows));
     }
 
@@ -74,7 +74,7 @@ public sealed class GossipStore : IGossipStore
     public async Task<IReadOnlyList<StoreEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var answer = await _source.ReadAllAsync(new ReadQuestion(ReadKind.Entries, prefix), cancellationToken).ConfigureAwait(false);
+        var answer = await _source.ReadAllAsync(new StoreQuery(ReadKind.Entries, prefix), cancellationToken).ConfigureAwait(false);
         return [.. answer.Entries.Where(Shows).Select(entry => new StoreEntry(entry, _types))];
     }
 
@@ -101,7 +101,7 @@ public sealed class GossipStore : IGossipStore
 
     /// <inheritdoc/>
     public Task<StoreEntry?> SetAsync<T>(string key, T value, SetOptions? options = null, CancellationToken cancellationToken = default) =>
-        SetAsync(key, _forms.Encode(value), options, cancellationToken);
+        SetAsync(key, _encoder.Encode(value), options, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<bool> DeleteAsync(string key, long? ifVersion = null, CancellationToken cancellationToken = default)
@@ -176,7 +176,7 @@ public sealed class GossipStore : IGossipStore
         string prefix, string from, string until, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var coordination = await _source(cancellationToken).ConfigureAwait(false);
-        var question = new ReadQuestion(ReadKind.Entries, prefix) { From = from, Until = until };
+        var question = new StoreQuery(ReadKind.Entries, prefix) { From = from, Until = until };
         while (question is not null)
         {
             var page = await coordination.ReadAsync(question, cancellationToken).ConfigureAwait(false);
@@ -188,7 +188,7 @@ public sealed class GossipStore : IGossipStore
         }
     }
 
-    private StoreTransaction CreateTransaction() => new(_forms);
+    private StoreTransaction CreateTransaction() => new(_encoder);
 
     private bool Shows(StoredEntry entry) => !_hidesLibraryEntries || !LibraryEntries.Contains(entry);
 

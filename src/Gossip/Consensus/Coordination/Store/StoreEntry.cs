@@ -69,10 +69,10 @@ public sealed class StoreEntry
         var mayBeNumber = Value.Kind == PayloadKind.Text && !MessagePayload.IsBuiltInType<T>();
         if (mayBeNumber && long.TryParse(Value.Encoded.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
         {
-            return _types.Decode<T>(MessagePayload.FromValue(number), ValueUse.Stored);
+            return _types.Decode<T>(MessagePayload.FromValue(number), ValuePurpose.Stored);
         }
 
-        return _types.Decode<T>(Value, ValueUse.Stored);
+        return _types.Decode<T>(Value, ValuePurpose.Stored);
     }
 
     /// <summary>Returns the key with the version, for logs.</summary>

@@ -15,15 +15,15 @@ public class StoreTransaction
     /// <summary>The largest size of the changes of one transaction, in bytes: 2 883 584. A change's size is that of its key and its value, plus 48.</summary>
     public const int MaxSize = CoordinationLimits.SmallStoreBytes;
 
-    private readonly StoreValueEncoder _forms;
+    private readonly StoreValueEncoder _encoder;
     private readonly List<StoreCondition> _conditions = [];
     private readonly Dictionary<string, StoreEdit> _edits = new(StringComparer.Ordinal);
     private readonly List<GossipLock> _locks = [];
 
     /// <summary>Creates an empty transaction, for a test of the callback that fills it.</summary>
-    public StoreTransaction() => _forms = new StoreValueEncoder(new MessageTypeRegistry());
+    public StoreTransaction() => _encoder = new StoreValueEncoder(new MessageTypeRegistry());
 
-    internal StoreTransaction(StoreValueEncoder forms) => _forms = forms;
+    internal StoreTransaction(StoreValueEncoder encoder) => _encoder = encoder;
 
     /// <summary>The size of the changes in bytes.</summary>
     internal long Size { get; private set; }
@@ -106,7 +106,7 @@ public class StoreTransaction
     /// <typeparam name="T">The type. It needs no registration, except with trimming.</typeparam>
     /// <inheritdoc cref="Set(string, MessagePayload, SetOptions?)"/>
     /// <exception cref="PayloadException">The value cannot be encoded, or could not be read back.</exception>
-    public virtual StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, _forms.Encode(value), options);
+    public virtual StoreTransaction Set<T>(string key, T value, SetOptions? options = null) => Set(key, _encoder.Encode(value), options);
 
     /// <summary>Removes an entry, if it exists.</summary>
     /// <param name="key">The key. A transaction can change each key only once.</param>

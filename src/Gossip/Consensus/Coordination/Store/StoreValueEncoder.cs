@@ -24,7 +24,7 @@ internal sealed class StoreValueEncoder
 
         try
         {
-            return _types.EncodeValue(value, ValueUse.Stored).Payload;
+            return _types.EncodeValue(value, ValuePurpose.Stored).Payload;
         }
         catch (MessageTooLargeException)
         {

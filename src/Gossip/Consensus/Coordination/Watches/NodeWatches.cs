@@ -13,7 +13,7 @@ namespace Gossip.Coordination;
 /// <param name="reads">Reads it.</param>
 /// <param name="locks">Keeps the lease through which the node is notified.</param>
 /// <param name="versions">The highest version that this node knows. It ends when the register's pump has ended.</param>
-internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLocks locks, Feed<long> versions)
+internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLocks locks, ObservableValue<long> versions)
 {
     /// <summary>Up to this number, all watches read at once. That costs about as much as a summary, and saves its round trip.</summary>
     public const int FewWatches = 4;
@@ -29,10 +29,10 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
     private bool IsRunning => !register.Pump.Ended.IsCompleted;
 
     /// <summary>Runs <see cref="ICoordination.WatchAsync"/> until the node stops.</summary>
-    public async IAsyncEnumerable<ReadAnswer> WatchAsync(Func<ReadQuestion> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<StoreQueryResult> WatchAsync(Func<StoreQuery> ask, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var first = ask();
-        var name = new WatchedName(ReadQuestion.ToSendable(first.Key), IsLock: first.Kind == ReadKind.Holder);
+        var name = new WatchedName(StoreQuery.ToSendable(first.Key), IsLock: first.Kind == ReadKind.Holder);
         var signal = _watches.Add(name);
         register.Pump.Post((_, _) => Announcer.OnStarted(name));
         locks.UpdateWatchCount(isStarting: true);
@@ -40,15 +40,15 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
         {
             while (await ReadUntilAnsweredAsync(ask, cancellationToken).ConfigureAwait(false) is { } answer)
             {
-                var seen = new ReadAnswer(answer.Version, answer.Clock, answer.Register);
+                var seen = new StoreQueryResult(answer.Version, answer.Clock, answer.Register);
                 yield return answer;
                 answer = seen; // a sleeping watch must not keep its last values alive
 
                 // The log keeps only recent changes. Without this empty answer, a watch that has slept for long would report a gap.
-                var news = await WaitForNewsAsync(signal, seen, cancellationToken).ConfigureAwait(false);
-                if (first.Kind == ReadKind.Changes && news.Register == seen.Register && news.QuietUntil > seen.Version)
+                var notification = await WaitForNotificationAsync(signal, seen, cancellationToken).ConfigureAwait(false);
+                if (first.Kind == ReadKind.Changes && notification.Register == seen.Register && notification.QuietUntil > seen.Version)
                 {
-                    yield return seen with { Version = news.QuietUntil };
+                    yield return seen with { Version = notification.QuietUntil };
                 }
             }
         }
@@ -68,7 +68,7 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
         {
             if (latest < known)
             {
-                done = Dispatched.Nothing; // the versions have begun anew
+                done = Dispatched.Nothing; // the versions have started over
             }
 
             known = latest;
@@ -119,7 +119,7 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
         var incarnation = _incarnation.Value;
         var canSummarize = _watches.Count > FewWatches && done.Register == incarnation && done.Version > 0;
         var answer = canSummarize
-            ? await TryReadAsync(new ReadQuestion(ReadKind.Summary) { Number = done.Version, Register = incarnation }, default).ConfigureAwait(false)
+            ? await TryReadAsync(new StoreQuery(ReadKind.Summary) { Number = done.Version, Register = incarnation }, default).ConfigureAwait(false)
             : null;
         if (answer is { Summary: { } summary })
         {
@@ -132,14 +132,14 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
     }
 
     /// <summary>Returns at once if the answer is not from the node's register, or the node has stopped.</summary>
-    private async ValueTask<WatchNotification> WaitForNewsAsync(WatchSignal signal, ReadAnswer seen, CancellationToken cancellationToken)
+    private async ValueTask<WatchNotification> WaitForNotificationAsync(WatchSignal signal, StoreQueryResult seen, CancellationToken cancellationToken)
     {
         while (IsRunning && seen.Register == _incarnation.Value)
         {
-            var news = await signal.TakeAsync(cancellationToken).ConfigureAwait(false);
-            if (news.Register != seen.Register || news.Version > seen.Version)
+            var notification = await signal.TakeAsync(cancellationToken).ConfigureAwait(false);
+            if (notification.Register != seen.Register || notification.Version > seen.Version)
             {
-                return news;
+                return notification;
             }
         }
 
@@ -147,7 +147,7 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
     }
 
     /// <summary>Returns null if the node has stopped.</summary>
-    private async ValueTask<ReadAnswer?> ReadUntilAnsweredAsync(Func<ReadQuestion> ask, CancellationToken cancellationToken)
+    private async ValueTask<StoreQueryResult?> ReadUntilAnsweredAsync(Func<StoreQuery> ask, CancellationToken cancellationToken)
     {
         while (IsRunning)
         {
@@ -161,14 +161,14 @@ internal sealed class NodeWatches(RegisterHost register, NodeReads reads, NodeLo
     }
 
     /// <summary>Returns null if the voters do not answer.</summary>
-    private async ValueTask<ReadAnswer?> TryReadAsync(ReadQuestion question, CancellationToken cancellationToken)
+    private async ValueTask<StoreQueryResult?> TryReadAsync(StoreQuery question, CancellationToken cancellationToken)
     {
         try
         {
             var latest = versions.Current;
             var answer = await reads.ReadAllAsync(question, cancellationToken).ConfigureAwait(false);
 
-            // The voters have a lower version than expected if the stored data was lost and created anew. A higher version is not published, because
+            // The voters have a lower version than expected if the stored data was lost and created again. A higher version is not published, because
             // two watches would then keep waking each other while other keys are written.
             versions.PublishIf(answer.Version, (current, read) => current == latest && read < latest);
             return answer;

@@ -15,10 +15,10 @@ internal sealed class WatchCursor(string prefix, long position)
     public bool HidesLibraryEntries { get; init; }
 
     /// <summary>The question whose answer, with all its pages, <see cref="Read"/> takes next.</summary>
-    public ReadQuestion Question => new(ReadKind.Changes, prefix) { Number = _position, Register = _register, WantsKeys = _keys is null };
+    public StoreQuery Question => new(ReadKind.Changes, prefix) { Number = _position, Register = _register, WantsKeys = _keys is null };
 
     /// <summary>Returns the unseen changes, each with the position from which a watch can resume after it.</summary>
-    public IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(ReadAnswer answer)
+    public IEnumerable<(StoredChange Change, long Position, bool HasGap)> Read(StoreQueryResult answer)
     {
         answer = HidesLibraryEntries ? WithoutLibraryEntries(answer) : answer;
         _hasGap |= answer.ReplacesChanges && _position > 0;
@@ -54,7 +54,7 @@ internal sealed class WatchCursor(string prefix, long position)
         }
     }
 
-    private ReadAnswer WithoutLibraryEntries(ReadAnswer answer)
+    private StoreQueryResult WithoutLibraryEntries(StoreQueryResult answer)
     {
         var changes = answer.Changes.RemoveAll(change => change.Entry is { } entry ? LibraryEntries.Contains(entry) : IsRemovalOfLibrary(change.Key));
         return answer with { Entries = answer.Entries.RemoveAll(LibraryEntries.Contains), Changes = changes };
@@ -75,7 +75,7 @@ internal sealed class WatchCursor(string prefix, long position)
             answer.Changes.Any(change => change.Key == key && change.Entry is { } written && !LibraryEntries.Contains(written));
     }
 
-    private void Remember(ReadAnswer answer)
+    private void Remember(StoreQueryResult answer)
     {
         _position = answer.Version;
         _register = answer.Register;
@@ -92,7 +92,7 @@ internal sealed class WatchCursor(string prefix, long position)
     }
 
     /// <summary>Returns the removals that the watcher is known to lack, and then all current entries, as changes of a single version.</summary>
-    private IEnumerable<StoredChange> ListAll(ReadAnswer answer)
+    private IEnumerable<StoredChange> ListAll(StoreQueryResult answer)
     {
         var removedKeys = _keys?.Except(answer.Entries.Select(static entry => entry.Key), StringComparer.Ordinal) ?? [];
         var removals = removedKeys.Order(StringComparer.Ordinal).Select(key => new StoredChange(answer.Version, key, Entry: null));

@@ -44,30 +44,30 @@ internal sealed class WatchSet
         }
     }
 
-    public void WakeAll(WatchNotification news)
+    public void WakeAll(WatchNotification notification)
     {
         lock (_gate)
         {
-            Wake(_signals.Keys, news);
+            Wake(_signals.Keys, notification);
         }
     }
 
     /// <summary>Wakes the watches that a summary concerns.</summary>
-    public void Wake(ChangeSummary summary, WatchNotification news)
+    public void Wake(ChangeSummary summary, WatchNotification notification)
     {
         lock (_gate)
         {
             var prefixes = summary.Keys.SelectMany(_names.PrefixesOf).Select(static prefix => new WatchedName(prefix, IsLock: false));
             var locks = summary.AreLocksKnown ? summary.Locks.Where(_signals.ContainsKey) : _signals.Keys.Where(static name => name.IsLock);
-            Wake(prefixes.Concat(locks), news);
+            Wake(prefixes.Concat(locks), notification);
         }
     }
 
-    private void Wake(IEnumerable<WatchedName> names, WatchNotification news)
+    private void Wake(IEnumerable<WatchedName> names, WatchNotification notification)
     {
         foreach (var signal in names.Distinct().SelectMany(name => _signals[name]))
         {
-            signal.Raise(news);
+            signal.Raise(notification);
         }
     }
 }

@@ -1,35 +1,35 @@
 namespace Gossip.Coordination;
 
-/// <summary>Wakes one watch. News that arrives while the watch is busy is merged. Thread-safe.</summary>
+/// <summary>Wakes one watch. Notifications that arrive while the watch is busy are merged. Thread-safe.</summary>
 internal sealed class WatchSignal
 {
     private readonly Lock _gate = new();
     private TaskCompletionSource _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private WatchNotification _news;
+    private WatchNotification _notification;
 
-    public void Raise(WatchNotification news)
+    public void Raise(WatchNotification notification)
     {
         lock (_gate)
         {
-            _news = _raised.TrySetResult() ? news : _news.Merge(news);
+            _notification = _raised.TrySetResult() ? notification : _notification.Merge(notification);
         }
     }
 
-    /// <summary>Waits for news, and takes all that has arrived since the last call.</summary>
+    /// <summary>Waits for a notification, and takes all that has arrived since the last call.</summary>
     public async ValueTask<WatchNotification> TakeAsync(CancellationToken cancellationToken)
     {
         await _raised.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
             _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _news;
+            return _notification;
         }
     }
 }
 
 /// <summary>Tells a watch that its answer may have changed.</summary>
 /// <param name="Register">The incarnation of the register that has these versions.</param>
-/// <param name="QuietUntil">No change up to this version concerns the watch, apart from those of earlier news. 0 if that is not known.</param>
+/// <param name="QuietUntil">No change up to this version concerns the watch, apart from those of earlier notifications. 0 if that is not known.</param>
 /// <param name="Version">The last version that may concern the watch.</param>
 internal readonly record struct WatchNotification(Guid Register, long QuietUntil, long Version)
 {

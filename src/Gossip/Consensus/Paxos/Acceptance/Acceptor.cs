@@ -6,11 +6,11 @@ namespace Gossip.Paxos;
 /// </summary>
 /// <remarks>
 /// Pure (no I/O or clocks): a request produces a reply, and a record if the state changed. The caller must make the record durable before it sends that reply
-/// or any later one (see <see cref="GatedReply"/>).
+/// or any later one (see <see cref="DurableReply"/>).
 /// </remarks>
 internal sealed class Acceptor(AcceptorId self)
 {
-    private readonly History _history = new();
+    private readonly BatchHistory _history = new();
     private Guid _bootstrapList;
     private AcceptorId _bootstrapVoterId;
 
@@ -124,7 +124,7 @@ internal sealed class Acceptor(AcceptorId self)
         return hasValue || isRecorded ? null : Record(new LeaveRecord(historyId, configuration));
     }
 
-    /// <summary>Stores a voter's value of an epoch in which this acceptor does not vote. See <see cref="Standby"/>.</summary>
+    /// <summary>Stores a voter's value of an epoch in which this acceptor does not vote. See <see cref="StandbyReplica"/>.</summary>
     /// <returns>The record to make durable. Null if the delta does not lead to a later value of that epoch.</returns>
     public AcceptorRecord? Copy(RegisterId register, Ballot ballot, ValueDelta delta)
     {
@@ -152,7 +152,8 @@ internal sealed class Acceptor(AcceptorId self)
     public AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)
     {
         var record = Decide(request, out reply);
-        reply = reply with { From = reply is Promise or Accepted or Rejected or NeedsBase or Report ? VoterIdFor(request) : Self, Tag = request.Tag };
+        reply =
+            reply with { From = reply is Promise or Accepted or Rejected or MissingBaseReply or QueryReply ? VoterIdFor(request) : Self, Tag = request.Tag };
         return record;
     }
 
@@ -215,12 +216,12 @@ internal sealed class Acceptor(AcceptorId self)
     {
         switch (request)
         {
-            case Install install when install.To == Self:
+            case InstallRequest install when install.To == Self:
                 return OnInstall(install, out reply);
-            case Stage stage when stage.To == Self && (stage.Value.HistoryId.IsNone || IsSameOrLater(stage.Value)):
+            case StageRequest stage when stage.To == Self && (stage.Value.HistoryId.IsNone || IsSameOrLater(stage.Value)):
                 Staged = stage.Value;
                 StagedBallot = stage.Chosen;
-                reply = new Staged(stage.Value.Position);
+                reply = new StageReply(stage.Value.Position);
                 return null;
         }
 
@@ -237,7 +238,7 @@ internal sealed class Acceptor(AcceptorId self)
             case Accept accept:
                 return OnAccept(accept, Value, out reply);
             case Query query:
-                reply = new Report(AcceptedBallot, Value.Position, query.WantsDelta ? _history.Since(query.Known, Value) : null);
+                reply = new QueryReply(AcceptedBallot, Value.Position, query.WantsDelta ? _history.Since(query.Known, Value) : null);
                 return null;
             default:
                 reply = CreateMovedOrAbsent(request); // stage and install requests must name a replica, not a slot in the bootstrap list
@@ -281,7 +282,7 @@ internal sealed class Acceptor(AcceptorId self)
         {
             // Ask for the batches since the held value. If this request already had those batches and they did not produce the new value, ask for the whole
             // value.
-            reply = new NeedsBase(accept.Ballot, accept.Delta.Base == held.Position ? Position.None : held.Position);
+            reply = new MissingBaseReply(accept.Ballot, accept.Delta.Base == held.Position ? Position.None : held.Position);
             return null;
         }
 
@@ -289,7 +290,7 @@ internal sealed class Acceptor(AcceptorId self)
         return Record(new AcceptRecord(accept.Ballot, accept.NextBallot, accept.Delta) { Value = value });
     }
 
-    private InstallRecord? OnInstall(Install install, out AcceptorReply reply)
+    private InstallRecord? OnInstall(InstallRequest install, out AcceptorReply reply)
     {
         var value = install.Value;
         var isValid = value.Configuration.Epoch != 0 && !value.HistoryId.IsNone && install.Register == value.GetRegisterId(default);
@@ -299,7 +300,7 @@ internal sealed class Acceptor(AcceptorId self)
             return null;
         }
 
-        reply = new Installed(install.Register);
+        reply = new InstallReply(install.Register);
 
         // A duplicate must not undo later votes.
         return install.Register == Register ? null : Record(new InstallRecord(install.Accepted, value));
@@ -330,8 +331,8 @@ internal sealed class Acceptor(AcceptorId self)
         var isForEarlierEpoch = request.Register.Id == Register.Id && request.Register.Epoch < Register.Epoch;
         var isEpochOver = Register.Epoch > 0 && (isForOwnBootstrap || isForEarlierEpoch);
         return isEpochOver
-            ? new Moved(Register, Value!.Configuration)
-            : new Absent(request.To, Register, Value?.Configuration);
+            ? new EpochEndedReply(Register, Value!.Configuration)
+            : new NoAcceptorReply(request.To, Register, Value?.Configuration);
     }
 
     /// <summary>Whether the acceptor may give up what it holds, in order to vote in another list of bootstrap nodes.</summary>

@@ -4,9 +4,9 @@ namespace Gossip.Paxos;
 
 /// <summary>Decides which requests reach this node's acceptor, and passes on its replies. Pure (no I/O or clocks).</summary>
 internal sealed class AcceptorGate(
-    PaxosContext context, EpochFollower follower, VoterHandover handover, StateTransfer transfer, ValueDifferences differences, AcceptorHandler handle)
+    PaxosContext context, EpochFollower follower, VoterHandover handover, StateTransfer transfer, DeltaNegotiation differences, AcceptorHandler handle)
 {
-    private readonly RoundMetadataCache _notes = new();
+    private readonly RoundMetadataCache _metadata = new();
 
     /// <summary>Passes a request to the acceptor. Returns false if the request was dropped.</summary>
     public bool TryHandle(Instant now, NodeInstance from, AcceptorRequest request)
@@ -18,21 +18,21 @@ internal sealed class AcceptorGate(
 
         var record = AskAcceptor(now, differences.Expand(request), out var reply);
         reply = differences.Shorten(request, reply, record);
-        reply = _notes.OnReply(now, request, reply);
-        if (reply is Report report && (handover.HasBegun || transfer.IsFetching))
+        reply = _metadata.OnReply(now, request, reply);
+        if (reply is QueryReply report && (handover.HasBegun || transfer.IsFetching))
         {
             reply = report with { IsLeaving = handover.HasBegun, IsCatchingUp = transfer.IsFetching };
         }
 
-        if (reply is Staged && request is Stage stage)
+        if (reply is StageReply && request is StageRequest stage)
         {
             handover.OnStaged(now, stage.Value.Configuration.Epoch);
         }
 
         // A refused install gets no reply, because the proposer would react to Absent by sending another install at once.
-        var isRefused = request is Install && reply is Absent;
+        var isRefused = request is InstallRequest && reply is NoAcceptorReply;
         var checkpoint = record is null ? null : context.Acceptor.CreateCheckpoint();
-        context.Outbox.Replies.Add(new GatedReply(from, isRefused ? null : reply, record, checkpoint)); // sent only once the record is durable
+        context.Outbox.Replies.Add(new DurableReply(from, isRefused ? null : reply, record, checkpoint)); // sent only once the record is durable
         if (record is InstallRecord)
         {
             follower.FollowAcceptor(now);
@@ -55,11 +55,11 @@ internal sealed class AcceptorGate(
         var knowsRegister = !context.HistoryId.IsNone;
         switch (request)
         {
-            case Install install when knowsRegister:
+            case InstallRequest install when knowsRegister:
                 return follower.MayInstall(install.Value, from.Id);
-            case Stage { Value.HistoryId: { IsNone: false } historyId } when knowsRegister && !follower.MayStage(historyId):
+            case StageRequest { Value.HistoryId: { IsNone: false } historyId } when knowsRegister && !follower.MayStage(historyId):
                 return false; // this node would be named a voter of an epoch that it never enters
-            case Stage when handover.HasBegun:
+            case StageRequest when handover.HasBegun:
                 return false; // this node is stopping, so it would be gone before the next epoch opens
             default:
                 return true;
@@ -75,9 +75,9 @@ internal sealed class AcceptorGate(
         }
 
         var record = handle(query with { WantsDelta = false }, out reply);
-        if (reply is Report report && context.Acceptor.Value is { HistoryId.IsNone: false } held)
+        if (reply is QueryReply report && context.Acceptor.Value is { HistoryId.IsNone: false } held)
         {
-            reply = report with { Findings = questions.Answer(now, answerer, held) };
+            reply = report with { QueryResults = questions.Answer(now, answerer, held) };
         }
 
         return record;

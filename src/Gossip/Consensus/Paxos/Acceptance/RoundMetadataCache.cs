@@ -6,7 +6,7 @@ namespace Gossip.Paxos;
 internal sealed class RoundMetadataCache
 {
     private (RegisterId Register, Ballot Ballot) _round;
-    private ReadOnlyMemory<byte> _note;
+    private ReadOnlyMemory<byte> _metadata;
     private Instant _receivedAt;
 
     /// <summary>Handles a request and the acceptor's reply. Returns the reply to send.</summary>
@@ -15,12 +15,12 @@ internal sealed class RoundMetadataCache
         if (request is Accept accept && reply is Accepted && _round != (accept.Register, accept.Ballot))
         {
             _round = (accept.Register, accept.Ballot);
-            _note = accept.Note;
+            _metadata = accept.Metadata;
             _receivedAt = now;
         }
 
-        return reply is Promise promise && !_note.IsEmpty && _round == (request.Register, promise.Accepted)
-            ? promise with { Note = new RoundMetadata(_note, now - _receivedAt) }
+        return reply is Promise promise && !_metadata.IsEmpty && _round == (request.Register, promise.Accepted)
+            ? promise with { Metadata = new RoundMetadata(_metadata, now - _receivedAt) }
             : reply;
     }
 }

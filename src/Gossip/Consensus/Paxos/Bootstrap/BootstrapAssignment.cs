@@ -58,7 +58,7 @@ internal sealed class BootstrapAssignment(PaxosSetup setup, BootstrapList list, 
         {
             var counted = isSuccession ? [.. peers.Where(CountsForSuccessor)] : bootstrapNodes;
             SurplusNode = counted.Count >= list.Entries.Length ? counted[^1] : null;
-            var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Notice!.ReplicaId));
+            var present = bootstrapNodes.ConvertAll(peer => new AcceptorId(peer.Id, peer.Announcement!.ReplicaId));
             if (!isProposing)
             {
                 ResolveConflicts(present);
@@ -69,7 +69,7 @@ internal sealed class BootstrapAssignment(PaxosSetup setup, BootstrapList list, 
 
         foreach (var peer in bootstrapNodes)
         {
-            var acceptor = new AcceptorId(peer.Id, peer.Notice!.ReplicaId);
+            var acceptor = new AcceptorId(peer.Id, peer.Announcement!.ReplicaId);
             var slot = _isByNumber ? _slots.GetValueOrDefault(acceptor, -1) : list.IndexOf(peer.Address);
             if (slot >= 0)
             {
@@ -80,13 +80,13 @@ internal sealed class BootstrapAssignment(PaxosSetup setup, BootstrapList list, 
 
     private bool IsPresentBootstrapNode(PaxosPeer peer)
     {
-        if (peer is not { IsPresent: true, Notice: { OffersVote: true } notice })
+        if (peer is not { IsPresent: true, Announcement: { OffersVote: true } announcement })
         {
             return false;
         }
 
-        var hasSlot = notice.BootstrapIndex >= 0 && notice.BootstrapList == list.Id;
-        var hasInferredSameList = inferred != Guid.Empty && notice.InferredBootstrapList == inferred;
+        var hasSlot = announcement.BootstrapIndex >= 0 && announcement.BootstrapList == list.Id;
+        var hasInferredSameList = inferred != Guid.Empty && announcement.InferredBootstrapList == inferred;
         return hasSlot || hasInferredSameList;
     }
 
@@ -94,8 +94,8 @@ internal sealed class BootstrapAssignment(PaxosSetup setup, BootstrapList list, 
     /// Whether a node counts towards the limit on bootstrap nodes when a successor is being created. Every bootstrap node with the same <c>Expect</c>
     /// counts, even if it is disconnected, unless it has left and had no data directory.
     /// </summary>
-    private bool CountsForSuccessor(PaxosPeer peer) => peer is { HasLeftWithoutStorage: false, Notice: { BootstrapIndex: >= 0 } notice }
-        && notice.Expect == setup.Bootstrap.Expected;
+    private bool CountsForSuccessor(PaxosPeer peer) => peer is { HasLeftWithoutStorage: false, Announcement: { BootstrapIndex: >= 0 } announcement }
+        && announcement.Expect == setup.Bootstrap.Expected;
 
     /// <summary>Resolves conflicts in which several present acceptors share a slot. One acceptor keeps the slot, and the others lose it.</summary>
     private void ResolveConflicts(List<AcceptorId> present)

@@ -8,11 +8,11 @@ internal static class BootstrapConditions
     /// </summary>
     public static BootstrapReason? NoOtherRegister(BootstrapInput facts) => facts switch
     {
-        { Witness.Notice.IsObserver: false } => BootstrapReason.OtherRegister,
+        { Witness.Announcement.IsObserver: false } => BootstrapReason.OtherRegister,
         { Witness: not null } when facts.OnlyObserversFor < facts.Timing.ObserverDelay => BootstrapReason.ObserverRemembers,
         { Parent.IsNone: true, Setup.ReplacesDamagedStorage: true } => BootstrapReason.OwnCopyDamaged,
         { Caller: not null } => BootstrapReason.Called,
-        { Parent.IsNone: true, Setup.BootstrapError: not null } => BootstrapReason.Obstacle,
+        { Parent.IsNone: true, Setup.BootstrapError: not null } => BootstrapReason.Reason,
         { WaitingDisk: not null } => BootstrapReason.DiskWaits,
         { Unannounced: not null } => BootstrapReason.MemberUnannounced,
         _ => null,
@@ -30,7 +30,7 @@ internal static class BootstrapConditions
     /// <summary>No bootstrap node has a different list. The majorities of two lists need not overlap, and only an operator knows which is right.</summary>
     public static BootstrapReason? NoRivalList(BootstrapInput facts) => facts.Rival switch
     {
-        { Notice.Expect: > 0 } when facts.Plan.Expected > 0 => BootstrapReason.RivalCount,
+        { Announcement.Expect: > 0 } when facts.Plan.Expected > 0 => BootstrapReason.RivalCount,
         not null => BootstrapReason.RivalList,
         _ => null,
     };

@@ -43,7 +43,7 @@ internal sealed record BootstrapInput(PaxosSetup Setup, HistoryId Parent, IReadO
 
     public bool OffersVote { get; init; } = true;
 
-    /// <summary>Whether this node's acceptor has taken its slot, and so has left the old register for good.</summary>
+    /// <summary>Whether this node's acceptor has taken its slot, and so has left the old register permanently.</summary>
     public bool IsBound { get; init; }
 
     public bool IsProposing { get; init; }
@@ -63,7 +63,7 @@ internal sealed record BootstrapInput(PaxosSetup Setup, HistoryId Parent, IReadO
     public string AutomaticWait { get; init; } = "";
 
     /// <summary>A member that reports a register other than <see cref="Parent"/> and its ancestors. Members that may vote come before observers.</summary>
-    public PaxosPeer? Witness => Peers.Where(ReportsOtherRegister).MinBy(static peer => peer.Notice!.IsObserver);
+    public PaxosPeer? Witness => Peers.Where(ReportsOtherRegister).MinBy(static peer => peer.Announcement!.IsObserver);
 
     /// <summary>For a first register: a member whose data directory keeps this node from creating it.</summary>
     public PaxosPeer? WaitingDisk => Parent.IsNone && Plan.YieldsToDisks ? Peers.FirstOrDefault(static peer => peer.LeavesTableToOperator) : null;
@@ -77,10 +77,10 @@ internal sealed record BootstrapInput(PaxosSetup Setup, HistoryId Parent, IReadO
     public TimeSpan RecoveryDelayLeft => Setup.SuccessionTiming.RecoveryDelay - Loss.ProvenFor;
 
     /// <summary>For an inferred list: whether a seed reports a list of just this node's seeds.</summary>
-    public bool SeedsHaveOwnList => PresentSeeds.Any(peer => HasList(peer.Notice!, KnownBootstrapNodes!.Id));
+    public bool SeedsHaveOwnList => PresentSeeds.Any(peer => HasList(peer.Announcement!, KnownBootstrapNodes!.Id));
 
     /// <summary>For an inferred list: a seed that does not report this node's list.</summary>
-    public PaxosPeer? DifferingSeed => Slots is null ? null : PresentSeeds.FirstOrDefault(peer => !HasList(peer.Notice!, Slots.FirstListId));
+    public PaxosPeer? DifferingSeed => Slots is null ? null : PresentSeeds.FirstOrDefault(peer => !HasList(peer.Announcement!, Slots.FirstListId));
 
     /// <summary>For a node with a slot: a bootstrap node that has a different list.</summary>
     public PaxosPeer? Rival => Slots is null ? null : Peers.FirstOrDefault(IsRival);
@@ -98,40 +98,40 @@ internal sealed record BootstrapInput(PaxosSetup Setup, HistoryId Parent, IReadO
 
     public PaxosPeer? CandidateAtLowerPort => Candidates.FirstOrDefault(peer => peer.Address.Port < Setup.Address.Port);
 
-    /// <inheritdoc cref="Listening"/>
+    /// <inheritdoc cref="StartupListenPeriod"/>
     public TimeSpan ListeningTime => Plan.Mode.Listening switch
     {
-        Listening.None => TimeSpan.Zero,
-        Listening.Long when !Setup.IsDurable => Timing.VolatileStartDelay,
+        StartupListenPeriod.None => TimeSpan.Zero,
+        StartupListenPeriod.Long when !Setup.IsDurable => Timing.VolatileStartDelay,
         _ => Timing.StartDelay,
     };
 
-    private IEnumerable<PaxosPeer> Candidates => Peers.Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true });
+    private IEnumerable<PaxosPeer> Candidates => Peers.Where(static peer => peer is { IsPresent: true, Announcement.OffersVote: true });
 
     private IEnumerable<PaxosPeer> PresentSeeds =>
-        Peers.Where(peer => peer is { IsPresent: true, Notice: not null } && KnownBootstrapNodes?.IndexOf(peer.Address) >= 0);
+        Peers.Where(peer => peer is { IsPresent: true, Announcement: not null } && KnownBootstrapNodes?.IndexOf(peer.Address) >= 0);
 
     private IEnumerable<string> PresentAddresses =>
         Peers.Where(static peer => peer.IsPresent).Select(static peer => $"{peer.Address}").Append($"{Setup.Address}");
 
-    private static bool HasList(PaxosAnnouncement notice, Guid list) => notice.InferredBootstrapList == list || notice.BootstrapList == list;
+    private static bool HasList(PaxosAnnouncement announcement, Guid list) => announcement.InferredBootstrapList == list || announcement.BootstrapList == list;
 
     private bool IsRival(PaxosPeer peer)
     {
-        if (peer is not { IsPresent: true, Notice: { OffersVote: true, BootstrapIndex: >= 0 } notice })
+        if (peer is not { IsPresent: true, Announcement: { OffersVote: true, BootstrapIndex: >= 0 } announcement })
         {
             return false;
         }
 
         // A successor's list has a new identity. A node that still reports the first one has the same list, and does not know of the loss yet.
-        var hasSameList = notice.BootstrapList == Slots!.List.Id || notice.BootstrapList == Slots.FirstListId;
-        var mayHaveSameParent = Parent.IsNone || notice.HistoryId.IsNone || notice.HistoryId.Incarnation == Parent.Incarnation;
+        var hasSameList = announcement.BootstrapList == Slots!.List.Id || announcement.BootstrapList == Slots.FirstListId;
+        var mayHaveSameParent = Parent.IsNone || announcement.HistoryId.IsNone || announcement.HistoryId.Incarnation == Parent.Incarnation;
         return !hasSameList && mayHaveSameParent;
     }
 
     private bool ReportsOtherRegister(PaxosPeer peer)
     {
-        if (peer is not { IsPresent: true, Notice.HistoryId: { IsNone: false } reported })
+        if (peer is not { IsPresent: true, Announcement.HistoryId: { IsNone: false } reported })
         {
             return false;
         }

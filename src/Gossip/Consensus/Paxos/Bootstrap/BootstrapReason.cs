@@ -54,7 +54,7 @@ internal enum BootstrapReason
     Called,
 
     /// <summary>Another replica's data directory has a table, and the new register would be a first one.</summary>
-    Obstacle,
+    Reason,
 
     /// <summary>This node has no data directory, and a member with one leaves the first register to the operator.</summary>
     DiskWaits,

@@ -29,14 +29,14 @@ internal static class BootstrapText
             DescribeProof(reason, facts.Loss, facts.Setup.Name),
         BootstrapReason.NoSlot => DescribeBootstrapNodes(facts),
         BootstrapReason.OtherRegister =>
-            $"{facts.Witness} knows an existing table ({facts.Witness!.Notice!.HistoryId}), so no new one is created. "
+            $"{facts.Witness} knows an existing table ({facts.Witness!.Announcement!.HistoryId}), so no new one is created. "
                 + "This node must be able to reach that table's voters",
         BootstrapReason.ObserverRemembers => $"the observer {facts.Witness} remembers a table; this node waits a little longer in case that table still exists",
         BootstrapReason.OwnCopyDamaged =>
             $"this node's copy was damaged (see its log), so no new {facts.Setup.Name} is created. "
-            + $"Start a node that has the data. To start empty instead, move this node's data directory away. {DataLoss.OfDirectory}",
+            + $"Start a node that has the data. To start empty instead, move this node's data directory away. {DataLossWarning.OfDirectory}",
         BootstrapReason.Called => $"the node at {facts.Caller} has a table, so no new one is created. This node must be able to join that node",
-        BootstrapReason.Obstacle => facts.Setup.BootstrapError!,
+        BootstrapReason.Reason => facts.Setup.BootstrapError!,
         BootstrapReason.DiskWaits => DescribeEmptyMembers(facts),
         BootstrapReason.MemberUnannounced => $"{facts.Unannounced} has not reported yet whether it knows a table",
         BootstrapReason.SeedsHaveOwnList => DescribeBootstrapNodes(facts),
@@ -96,7 +96,7 @@ internal static class BootstrapText
         { Plan.Mode.Quorum: BootstrapQuorum.None, Setup: { DataDirectory: { } path, OffersVote: true } } =>
             $"its data directory '{path}' has no table. "
             + $"Check that the volumes are mounted, check Table.DataDirectory and Seeds, and start the missing nodes. {AdviseOnFirstTable(facts)}",
-        { Slots: null } when facts.Peers.Any(static peer => peer is { MayBootstrap: true, Notice.HistoryId.IsNone: true })
+        { Slots: null } when facts.Peers.Any(static peer => peer is { MayBootstrap: true, Announcement.HistoryId.IsNone: true })
             && !facts.Peers.Any(static peer => peer.LeavesTableToOperator) =>
             "the members have not created it yet. Start the nodes that their logs name, and compare Seeds, Table.InitialNodes and Table.Founding",
         { Slots: null } when facts.Peers.Any(HasEmptyDirectory) => DescribeEmptyMembers(facts),
@@ -108,7 +108,7 @@ internal static class BootstrapText
     public static string DescribeFailedBind(BootstrapInput facts) =>
         "this node cannot take part, because its storage has already voted on another list of initial nodes"
         + (facts.Parent.IsNone ? "" : ", whose recovery may still complete")
-        + $": continue without this node, or remove its data directory. {DataLoss.OfDirectory}";
+        + $": continue without this node, or remove its data directory. {DataLossWarning.OfDirectory}";
 
     public static string DescribeFailedManualBind(BootstrapInput facts) =>
         $"this node's storage belongs to a different {facts.Setup.Name}. Run the recovery on another node";
@@ -120,7 +120,7 @@ internal static class BootstrapText
         + $"Check that their volumes are mounted, check their Table.DataDirectory, and start the missing nodes. {AdviseOnFirstTable(facts)}";
 
     private static bool HasEmptyDirectory(PaxosPeer peer) =>
-        peer is { IsPresent: true, Notice: { IsDurable: true, OffersVote: true, HistoryId.IsNone: true } };
+        peer is { IsPresent: true, Announcement: { IsDurable: true, OffersVote: true, HistoryId.IsNone: true } };
 
     private static string DescribeDueSuccessor(BootstrapInput facts) => string.Create(
         CultureInfo.InvariantCulture,
@@ -129,7 +129,7 @@ internal static class BootstrapText
 
     private static string DescribeRivalCount(PaxosPeer rival, BootstrapPlan plan) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{rival} expects {rival.Notice!.Expect} nodes, but this node expects {plan.Expected}, "
+        $"{rival} expects {rival.Announcement!.Expect} nodes, but this node expects {plan.Expected}, "
         + $"so two tables could be created: set the same {InitialNodes} on all nodes");
 
     private static string DescribeSurplus(BootstrapInput facts, BootstrapPresence slots) => string.Create(

@@ -96,14 +96,14 @@ internal sealed class BootstrapVote
     {
         _assignment?.Update(peers, isProposing);
         _isListAgreed |= _assignment is { IsComplete: true };
-        var unannounced = peers.Where(static peer => peer is { IsPresent: true, Notice: null }).ToList();
+        var unannounced = peers.Where(static peer => peer is { IsPresent: true, Announcement: null }).ToList();
         _unannouncedSince = unannounced.ToDictionary(static peer => peer.Id, peer => _unannouncedSince.GetValueOrDefault(peer.Id, now));
         var facts = Describe(now, peers);
         return facts with
         {
             Age = _begun.Update(now, holds: true),
             ReadyFor = _ready.At(now),
-            OnlyObserversFor = _onlyObservers.Update(now, facts.Witness is { Notice.IsObserver: true }),
+            OnlyObserversFor = _onlyObservers.Update(now, facts.Witness is { Announcement.IsObserver: true }),
             Unannounced = unannounced.Find(peer => now - _unannouncedSince[peer.Id] < _setup.BootstrapTiming.NoticeTimeout),
             Caller = now < _call.Until ? _call.From : null,
         };
@@ -125,13 +125,13 @@ internal sealed class BootstrapVote
     /// </summary>
     public ImmutableArray<AcceptorId> ChooseVoters(IReadOnlyCollection<PaxosPeer> peers)
     {
-        var members = peers.Where(static peer => peer.Notice is not null).ToDictionary(static peer => peer.Id);
+        var members = peers.Where(static peer => peer.Announcement is not null).ToDictionary(static peer => peer.Id);
         var acceptors = _setup.Bootstrap.IsForOthers
-            ? peers.Where(static peer => peer is { IsPresent: true, Notice.OffersVote: true })
-                .Select(static peer => new AcceptorId(peer.Id, peer.Notice!.ReplicaId))
+            ? peers.Where(static peer => peer is { IsPresent: true, Announcement.OffersVote: true })
+                .Select(static peer => new AcceptorId(peer.Id, peer.Announcement!.ReplicaId))
             : _assignment!.Present.Values;
         var candidates = acceptors.Select(acceptor => members.TryGetValue(acceptor.Node, out var peer)
-            ? new VoterCandidate(acceptor, peer.Notice!.Zone, IsBootstrapNode: true, peer.Notice.IsDurable) { Endpoint = peer.Address }
+            ? new VoterCandidate(acceptor, peer.Announcement!.Zone, IsBootstrapNode: true, peer.Announcement.IsDurable) { Endpoint = peer.Address }
             : new VoterCandidate(acceptor, _setup.Zone, IsBootstrapNode: true, _setup.IsDurable) { Endpoint = _setup.Address });
         return VoterPolicy.ChooseFirst([.. candidates], _setup.IsBeyondLoopback) ?? [_setup.Acceptor];
     }

@@ -257,7 +257,7 @@ internal sealed class Bootstrapper(PaxosContext context, EpochFollower follower,
         SuccessorContent.From(source, Search!.Height, context.Setup, FindLag(source.From)));
 
     private VoterLag? FindLag(AcceptorId voter) =>
-        VoterLag.Find(voter, context.HistoryId.Incarnation, context.Peers.Values.Select(static peer => peer.Notice));
+        VoterLag.Find(voter, context.HistoryId.Incarnation, context.Peers.Values.Select(static peer => peer.Announcement));
 
     private void AnswerRequest(string? refusal)
     {

@@ -141,12 +141,12 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
         switch (query.OnReply(reply, out var value))
         {
             case ReadStatus.Current when value is null:
-                Serial.Set(attempt.StartedAt, query.Findings!.Serial);
-                CompleteReads(query.Findings, query.DataSource.Node, attempt.Asked);
+                Serial.Set(attempt.StartedAt, query.QueryResults!.Serial);
+                CompleteReads(query.QueryResults, query.DataSource.Node, attempt.Asked);
                 return false;
             case ReadStatus.Current when !value.HistoryId.IsNone: // a register that does not exist yet cannot be read
                 Serial.Set(attempt.StartedAt, value.Serial);
-                Known.Set(value, ((Report)reply).Accepted);
+                Known.Set(value, ((QueryReply)reply).Accepted);
                 CompleteReads(value, attempt.Tag);
                 return false;
             case var _ when !IsCurrentQuery(attempt.Tag):
@@ -222,9 +222,9 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     public RegisterValue? OnConfirmed(NodeId from, ProposalAnswer answer, RegisterId register)
     {
         _isConfirming = false;
-        if (answer.Findings is { } findings && findings.Register == register.Id)
+        if (answer.QueryResults is { } queryResults && queryResults.Register == register.Id)
         {
-            CompleteReads(findings, from, _asked);
+            CompleteReads(queryResults, from, _asked);
         }
 
         if (answer.Delta?.ApplyTo(Known.Value) is not { } value || (register.Epoch > 0 && value.HistoryId.Incarnation != register.Id))
@@ -367,15 +367,15 @@ internal sealed class ClientReads(NodeId self, ClientTiming timing, ClientOutbox
     }
 
     /// <summary>Completes the reads that have answers. The next query serves the others.</summary>
-    private void CompleteReads(Findings findings, NodeId source, Ticket[] asked)
+    private void CompleteReads(ReadQueryResults queryResults, NodeId source, Ticket[] asked)
     {
-        Known.OnHeight(findings.Height);
+        Known.OnHeight(queryResults.Height);
         var answered = 0;
-        for (var i = 0; i < Math.Min(findings.Answers.Length, asked.Length) && answered < _inFlight.Count; i++)
+        for (var i = 0; i < Math.Min(queryResults.Answers.Length, asked.Length) && answered < _inFlight.Count; i++)
         {
             if (_inFlight[answered].Ticket == asked[i]) // otherwise the read has timed out
             {
-                outbox.Results.Add(new ClientResult(asked[i], ClientStatus.Done, findings.Answers[i].Body) { Source = source });
+                outbox.Results.Add(new ClientResult(asked[i], ClientStatus.Done, queryResults.Answers[i].Body) { Source = source });
                 answered++;
             }
         }

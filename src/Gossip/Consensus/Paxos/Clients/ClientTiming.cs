@@ -30,6 +30,6 @@ internal sealed record ClientTiming
     /// <summary>The minimum delay before a retry when a proposer answers that it is busy. Random jitter of up to the same length is added.</summary>
     public TimeSpan BusyDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <inheritdoc cref="SlowLinks.MaxBypassedBytes"/>
-    public int MaxBypassedBytes { get; init; } = SlowLinks.MaxBypassedBytes;
+    /// <inheritdoc cref="SlowLinkLimits.MaxBypassedBytes"/>
+    public int MaxBypassedBytes { get; init; } = SlowLinkLimits.MaxBypassedBytes;
 }

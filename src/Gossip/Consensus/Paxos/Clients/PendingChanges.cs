@@ -56,7 +56,7 @@ internal sealed class PendingChanges(NodeInstance self, int maxBypassedBytes)
     /// <summary>Whether a change is small, and would overtake no earlier change on the bypass.</summary>
     public bool FitsBypass(PendingChange change)
     {
-        if (change.Body.Length > SlowLinks.SmallChangeBytes)
+        if (change.Body.Length > SlowLinkLimits.SmallChangeBytes)
         {
             return false;
         }

@@ -13,7 +13,7 @@ namespace Gossip.Paxos;
 /// <param name="own">The reader's acceptor. Its value is used if a majority reports that position.</param>
 internal sealed class QuorumRead(RegisterId register, Configuration configuration, RegisterValue? known, AcceptorId dataSource, ulong tag, Acceptor? own = null)
 {
-    private readonly Dictionary<AcceptorId, Report> _reports = [];
+    private readonly Dictionary<AcceptorId, QueryReply> _reports = [];
     private readonly HashSet<AcceptorId> _absent = [];
 
     public RegisterId Register => register;
@@ -23,7 +23,7 @@ internal sealed class QuorumRead(RegisterId register, Configuration configuratio
     public AcceptorId DataSource => dataSource;
 
     /// <summary>The data source's answers, once a majority has reported the position that they come from.</summary>
-    public Findings? Findings { get; private set; }
+    public ReadQueryResults? QueryResults { get; private set; }
 
     /// <summary>Whether the data source has sent a delta, and not answers.</summary>
     public bool HasDelta => _reports.GetValueOrDefault(dataSource)?.Delta is not null;
@@ -50,7 +50,7 @@ internal sealed class QuorumRead(RegisterId register, Configuration configuratio
 
     /// <summary>Handles a reply.</summary>
     /// <param name="reply">The reply.</param>
-    /// <param name="value">The current value, once it has been determined. Null if there are <see cref="Findings"/> instead.</param>
+    /// <param name="value">The current value, once it has been determined. Null if there are <see cref="QueryResults"/> instead.</param>
     public ReadStatus OnReply(AcceptorReply reply, out RegisterValue? value)
     {
         value = null;
@@ -59,17 +59,17 @@ internal sealed class QuorumRead(RegisterId register, Configuration configuratio
             return ReadStatus.Pending;
         }
 
-        if (reply is Moved)
+        if (reply is EpochEndedReply)
         {
             return ReadStatus.Moved;
         }
 
-        if (reply is Absent absent && Configuration.Contains(absent.To))
+        if (reply is NoAcceptorReply absent && Configuration.Contains(absent.To))
         {
             _absent.Add(absent.To);
         }
 
-        if (reply is not Report report || !Configuration.Contains(report.From))
+        if (reply is not QueryReply report || !Configuration.Contains(report.From))
         {
             return ReadStatus.Pending;
         }
@@ -89,10 +89,10 @@ internal sealed class QuorumRead(RegisterId register, Configuration configuratio
             return value.IsSealed ? ReadStatus.Moved : ReadStatus.Current;
         }
 
-        if (_reports.GetValueOrDefault(dataSource) is { Findings: { } findings } source && source.Position == report.Position)
+        if (_reports.GetValueOrDefault(dataSource) is { QueryResults: { } queryResults } source && source.Position == report.Position)
         {
-            Findings = findings;
-            return findings.IsSealed ? ReadStatus.Moved : ReadStatus.Current;
+            QueryResults = queryResults;
+            return queryResults.IsSealed ? ReadStatus.Moved : ReadStatus.Current;
         }
 
         return _reports.ContainsKey(dataSource) || haveAllReported ? ReadStatus.ValueMissing : ReadStatus.Pending;

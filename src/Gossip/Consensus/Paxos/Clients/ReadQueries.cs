@@ -37,7 +37,7 @@ internal sealed partial record ReadQueries([Field(1, MaxCount = ReadQueries.MaxC
     public int SizeHint => EncodedItem.SizeOf(Items);
 
     /// <summary>Answers the first questions, at least one.</summary>
-    public Findings Answer(Instant now, IReadQueryHandler answerer, RegisterValue value)
+    public ReadQueryResults Answer(Instant now, IReadQueryHandler answerer, RegisterValue value)
     {
         var answers = ImmutableArray.CreateBuilder<EncodedItem>();
         var bytes = 0;
@@ -48,7 +48,7 @@ internal sealed partial record ReadQueries([Field(1, MaxCount = ReadQueries.MaxC
             bytes += answer.Body.Length;
         }
 
-        return new Findings(answers.DrainToImmutable(), value.HistoryId.Incarnation, value.Serial, value.State.Height, value.IsSealed);
+        return new ReadQueryResults(answers.DrainToImmutable(), value.HistoryId.Incarnation, value.Serial, value.State.Height, value.IsSealed);
     }
 
     private bool IsWellFormed() => Items.All(static item => item.Body.Length <= MaxQuestionBytes);
@@ -61,7 +61,7 @@ internal sealed partial record ReadQueries([Field(1, MaxCount = ReadQueries.MaxC
 /// <param name="Height">The <see cref="IRegisterState.Height"/> of the value.</param>
 /// <param name="IsSealed">Whether the value is the last one of its epoch.</param>
 [WireMessage]
-internal sealed partial record Findings(
+internal sealed partial record ReadQueryResults(
     [Field(1, MaxCount = ReadQueries.MaxCount)] ImmutableArray<EncodedItem> Answers,
     [Field(2, IsOptional = true)] Guid Register,
     [Field(3, Max = long.MaxValue - 1)] long Serial,

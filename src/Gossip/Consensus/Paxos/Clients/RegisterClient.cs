@@ -154,34 +154,34 @@ internal sealed class RegisterClient
             _reads.Serial.Set(now, answer.Serial);
         }
 
-        switch (answer.Verdict)
+        switch (answer.Status)
         {
-            case Verdict.Decided:
+            case ProposalStatus.Decided:
                 pending.ClearOverdue();
                 _takeovers.OnDecided(now, from);
                 CompleteWithAnswer(now, from, pending, ClientStatus.Done, answer);
                 break;
-            case Verdict.Stale:
+            case ProposalStatus.Stale:
                 // The result has been discarded, so a retry cannot get it either. This happens only if two processes share one identity.
                 CompleteWithAnswer(now, from, pending, ClientStatus.Unknown, answer);
                 break;
-            case Verdict.Forgotten:
+            case ProposalStatus.Forgotten:
                 CompleteWithAnswer(now, from, pending, ClientStatus.Forgotten, answer);
                 break;
-            case Verdict.NeedsSerial when pending.After == Proposal.NoSerial:
+            case ProposalStatus.NeedsSerial when pending.After == Proposal.NoSerial:
                 pending.ClearOverdue();
                 _takeovers.OnDecided(now, from);
                 _sender.Send(now, pending);
                 break;
-            case Verdict.NotLeader:
+            case ProposalStatus.NotLeader:
                 _takeovers.OnNotLeader(now, from, pending, answer.Leader.Id);
                 break;
             case var _ when from != pending.Target:
                 break; // the change has since been sent to another node
-            case Verdict.NoRegister:
+            case ProposalStatus.NoRegister:
                 _sender.Pause(now, pending, takeOverOnRetry: true);
                 break;
-            case Verdict.Busy:
+            case ProposalStatus.Busy:
                 pending.ClearOverdue();
                 _sender.Pause(now, pending, takeOverOnRetry: false);
                 break;
@@ -194,7 +194,7 @@ internal sealed class RegisterClient
     public void OnReply(Instant now, AcceptorReply reply)
     {
         _coordinator.OnReachable(reply.From.Node);
-        if (reply is Moved moved && _reads.IsCurrentQuery(reply.Tag))
+        if (reply is EpochEndedReply moved && _reads.IsCurrentQuery(reply.Tag))
         {
             if (!Configuration!.HasVoterOn(reply.From.Node))
             {

@@ -328,7 +328,7 @@ internal sealed class TakeoverPolicy(
     {
         if (!pending.IsOverdue)
         {
-            OnProgress(now, pending, pending.SentAt + SlowLinks.GetAllowance(changes.Bytes));
+            OnProgress(now, pending, pending.SentAt + SlowLinkLimits.GetAllowance(changes.Bytes));
         }
         else if (sender.MayOvertake(pending))
         {

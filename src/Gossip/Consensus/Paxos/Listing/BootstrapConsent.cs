@@ -76,9 +76,9 @@ internal sealed class BootstrapConsent(PaxosContext context)
         {
             _askAt = now + context.Setup.SuccessionTiming.RetryInterval;
             var request = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(facts.Plan, 0), Tag = _poll.Tag };
-            foreach (var peer in facts.Unconsenting.Where(static peer => peer.Notice is not null))
+            foreach (var peer in facts.Unconsenting.Where(static peer => peer.Announcement is not null))
             {
-                context.Outbox.Requests.Add((peer.Id, request with { To = new AcceptorId(peer.Id, peer.Notice!.ReplicaId) }));
+                context.Outbox.Requests.Add((peer.Id, request with { To = new AcceptorId(peer.Id, peer.Announcement!.ReplicaId) }));
             }
         }
     }

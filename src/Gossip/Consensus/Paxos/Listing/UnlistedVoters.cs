@@ -33,7 +33,8 @@ internal static class UnlistedVoters
 
         var isOutOfService = context.Peers.GetValueOrDefault(voter.Node) switch
         {
-            { IsPresent: true, Notice: { } notice } peer => notice.ReplicaId != voter.ReplicaId || (notice.HasFailed && !IsListed(peer, list)),
+            { IsPresent: true, Announcement: { } announcement } peer =>
+                announcement.ReplicaId != voter.ReplicaId || (announcement.HasFailed && !IsListed(peer, list)),
             { IsPresent: true } => false, // still opening its storage
             _ => true,
         };

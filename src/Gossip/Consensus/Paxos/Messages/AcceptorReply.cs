@@ -20,10 +20,10 @@ internal abstract partial record AcceptorReply
 /// <param name="Ballot">The ballot of the request.</param>
 /// <param name="Accepted">The ballot of the accepted value.</param>
 /// <param name="Delta">The accepted value, as a delta from the proposer's value.</param>
-/// <param name="Note">The note of the round with the accepted value, if the acceptor has it.</param>
+/// <param name="Metadata">The metadata of the round with the accepted value, if the acceptor has it.</param>
 [WireKind(16, Order = [6, 7, 9, 16, 15])]
 internal sealed record Promise(
-    [Field(6)] Ballot Ballot, [Field(7)] Ballot Accepted, [Field(9)] ValueDelta Delta, [Inline] RoundMetadata? Note = null) : AcceptorReply
+    [Field(6)] Ballot Ballot, [Field(7)] Ballot Accepted, [Field(9)] ValueDelta Delta, [Inline] RoundMetadata? Metadata = null) : AcceptorReply
 {
     /// <summary>The acceptor's recent values. The delta of an accept request may start from any of them.</summary>
     [Field(54, MaxCount = FetchChunk.MaxBases)]
@@ -48,7 +48,7 @@ internal sealed record Rejected([Field(6)] Ballot Ballot, [Field(7)] Ballot Prom
 /// whole value.
 /// </param>
 [WireKind(19)]
-internal sealed record NeedsBase([Field(6)] Ballot Ballot, [Field(8)] Position Held) : AcceptorReply
+internal sealed record MissingBaseReply([Field(6)] Ballot Ballot, [Field(8)] Position Held) : AcceptorReply
 {
     /// <summary>The acceptor's recent values. The delta of an accept request may start from any of them.</summary>
     [Field(54, MaxCount = FetchChunk.MaxBases)]
@@ -60,7 +60,7 @@ internal sealed record NeedsBase([Field(6)] Ballot Ballot, [Field(8)] Position H
 /// <param name="Position">The position of the value.</param>
 /// <param name="Delta">The value, as a delta from the reader's value. Null unless the query asked for it.</param>
 [WireKind(20, Order = [6, 8, 11, 9])]
-internal sealed record Report([Field(6)] Ballot Accepted, [Field(8)] Position Position, [Field(9)] ValueDelta? Delta) : AcceptorReply
+internal sealed record QueryReply([Field(6)] Ballot Accepted, [Field(8)] Position Position, [Field(9)] ValueDelta? Delta) : AcceptorReply
 {
     /// <summary>Whether the acceptor's node is about to stop.</summary>
     [Field(11)]
@@ -72,14 +72,14 @@ internal sealed record Report([Field(6)] Ballot Accepted, [Field(8)] Position Po
 
     /// <summary>The answers to the query's questions, from the value at <see cref="Position"/>.</summary>
     [Field(50)]
-    public Findings? Findings { get; init; }
+    public ReadQueryResults? QueryResults { get; init; }
 }
 
 /// <summary>The epoch of the request is over.</summary>
 /// <param name="Register">A later epoch.</param>
 /// <param name="Configuration">The voters of that epoch.</param>
 [WireKind(21)]
-internal sealed record Moved([Inline] RegisterId Register, [Field(12)] Configuration Configuration) : AcceptorReply;
+internal sealed record EpochEndedReply([Inline] RegisterId Register, [Field(12)] Configuration Configuration) : AcceptorReply;
 
 /// <summary>
 /// The node does not have the requested acceptor: the acceptor has not entered that epoch, it belongs to a different register, or the node has a different
@@ -89,18 +89,18 @@ internal sealed record Moved([Inline] RegisterId Register, [Field(12)] Configura
 /// <param name="Register">The register and epoch that the node's acceptor is in, if any.</param>
 /// <param name="Configuration">The voters of that epoch.</param>
 [WireKind(22, Order = [2, 3, 13, 12])]
-internal sealed record Absent([Field(13)] AcceptorId To, [Inline] RegisterId Register, [Field(12)] Configuration? Configuration) : AcceptorReply
+internal sealed record NoAcceptorReply([Field(13)] AcceptorId To, [Inline] RegisterId Register, [Field(12)] Configuration? Configuration) : AcceptorReply
 {
     /// <summary>Whether the node has a different replica id, so that the requested acceptor counts as lost.</summary>
     public bool IsOtherReplica => From.Node == To.Node && From.ReplicaId != To.ReplicaId;
 }
 
-/// <summary>The reply to a <see cref="Stage"/> request: the acceptor has received the value, and is ready to become a voter.</summary>
+/// <summary>The reply to a <see cref="StageRequest"/> request: the acceptor has received the value, and is ready to become a voter.</summary>
 /// <param name="Position">The position of the value.</param>
 [WireKind(23)]
-internal sealed record Staged([Field(8)] Position Position) : AcceptorReply;
+internal sealed record StageReply([Field(8)] Position Position) : AcceptorReply;
 
-/// <summary>The reply to an <see cref="Install"/> request: the acceptor has entered the epoch, or has recorded that it is not a voter in it.</summary>
+/// <summary>The reply to an <see cref="InstallRequest"/> request: the acceptor has entered the epoch, or has recorded that it is not a voter in it.</summary>
 /// <param name="Register">The epoch.</param>
 [WireKind(24)]
-internal sealed record Installed([Inline] RegisterId Register) : AcceptorReply;
+internal sealed record InstallReply([Inline] RegisterId Register) : AcceptorReply;

@@ -42,13 +42,13 @@ internal sealed record Prepare([Field(6)] Ballot Ballot, [Field(8)] Position Kno
 /// "CASPaxos" §2.2.1).
 /// </param>
 /// <param name="Delta">The value, as a delta from the value that the acceptor is expected to have.</param>
-/// <param name="Note">The body of a <see cref="RoundMetadata"/> for the next coordinator, or empty.</param>
+/// <param name="Metadata">The body of a <see cref="RoundMetadata"/> for the next coordinator, or empty.</param>
 [WireKind(2)]
 internal sealed record Accept(
     [Field(6)] Ballot Ballot,
     [Field(7)] Ballot NextBallot,
     [Field(9)] ValueDelta Delta,
-    [Field(16, IsOptional = true)] ReadOnlyMemory<byte> Note = default) : AcceptorRequest;
+    [Field(16, IsOptional = true)] ReadOnlyMemory<byte> Metadata = default) : AcceptorRequest;
 
 /// <summary>Asks for the accepted value, without changing the acceptor's state.</summary>
 /// <param name="Known">The position of the reader's value.</param>
@@ -64,7 +64,7 @@ internal sealed record Query([Field(8)] Position Known, [Field(11)] bool WantsDe
 /// <param name="Chosen">The ballot in which the value was chosen.</param>
 /// <param name="Value">The value.</param>
 [WireKind(4)]
-internal sealed record Stage([Field(6)] Ballot Chosen, [Field(10)] RegisterValue Value) : AcceptorRequest;
+internal sealed record StageRequest([Field(6)] Ballot Chosen, [Field(10)] RegisterValue Value) : AcceptorRequest;
 
 /// <summary>
 /// Moves an acceptor into a new epoch, once the value that seals the previous epoch has been chosen. The request carries the first value of the new epoch, or
@@ -73,7 +73,7 @@ internal sealed record Stage([Field(6)] Ballot Chosen, [Field(10)] RegisterValue
 /// <param name="Accepted">The ballot of the value. None for the first value.</param>
 /// <param name="Value">The value.</param>
 [WireKind(5)]
-internal sealed record Install([Field(6)] Ballot Accepted, [Field(10)] RegisterValue Value) : AcceptorRequest;
+internal sealed record InstallRequest([Field(6)] Ballot Accepted, [Field(10)] RegisterValue Value) : AcceptorRequest;
 
 /// <summary>
 /// Tells a voter that an operator has removed another voter, which then stops voting even without a replacement. There is no reply: the sender waits for

@@ -39,9 +39,9 @@ internal sealed partial record Proposal(
 
 /// <summary>A proposer's answer to a <see cref="Proposal"/>.</summary>
 /// <param name="Id">The identity of the change. Its session names the node that receives the answer.</param>
-/// <param name="Verdict">The outcome.</param>
+/// <param name="Status">The outcome.</param>
 /// <param name="Result">The result of the change.</param>
-/// <param name="Leader">For <see cref="Verdict.NotLeader"/>: the node to resend the change to, if one is known.</param>
+/// <param name="Leader">For <see cref="ProposalStatus.NotLeader"/>: the node to resend the change to, if one is known.</param>
 /// <param name="Delta">
 /// The chosen value, as a delta from the client's value, or null. Only the answer to a read (an empty change) may carry the whole value. Other answers carry
 /// a delta only if recent batches are enough to bring the client up to date.
@@ -51,7 +51,7 @@ internal sealed partial record Proposal(
 [WireMessage]
 internal sealed partial record ProposalAnswer(
     [Inline] ChangeId Id,
-    [Field(3, IsRequired = true, Max = (long)Verdict.Forgotten)] Verdict Verdict,
+    [Field(3, IsRequired = true, Max = (long)ProposalStatus.Forgotten)] ProposalStatus Status,
     [Field(4)] ReadOnlyMemory<byte> Result = default,
     [Field(5)] NodeInstance Leader = default,
     [Field(6)] ValueDelta? Delta = null,
@@ -60,7 +60,7 @@ internal sealed partial record ProposalAnswer(
 {
     /// <summary>The answers to <see cref="Proposal.ReadQueries"/>.</summary>
     [Field(40)]
-    public Findings? Findings { get; init; }
+    public ReadQueryResults? QueryResults { get; init; }
 
     /// <summary>The <see cref="IRegisterState.Height"/> of the chosen value, in a register whose clients keep no value. Otherwise 0.</summary>
     [Field(41)]

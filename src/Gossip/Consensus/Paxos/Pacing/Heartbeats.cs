@@ -53,7 +53,7 @@ internal sealed class Heartbeats(PaxosContext context, ProposalHandler proposals
             HasSlowRounds = slowness.HasSlowRounds(now),
             PromisedRound = context.Acceptor.PromisedBallot.Round,
         };
-        context.Outbox.Replies.Add(new GatedReply(from, reply, null, null));
+        context.Outbox.Replies.Add(new DurableReply(from, reply, null, null));
     }
 
     public void OnReply(Instant now, NodeId from, HeartbeatReply reply)
@@ -102,7 +102,7 @@ internal sealed class Heartbeats(PaxosContext context, ProposalHandler proposals
 
         var firstRepliesDueAt = proposer.PhaseBeganAt + (2 * Period);
         var majorityRepliedAt = awaited.Select(node => _repliedAt.GetValueOrDefault(node)).OrderDescending().ElementAtOrDefault(proposer.VotesLacking - 1);
-        var transferEndsBy = proposer.PhaseBeganAt + SlowLinks.GetAllowance(awaited.Max(repeats.GetUnansweredBytes));
+        var transferEndsBy = proposer.PhaseBeganAt + SlowLinkLimits.GetAllowance(awaited.Max(repeats.GetUnansweredBytes));
         return Instant.Min(Instant.Max(majorityRepliedAt, firstRepliesDueAt), Instant.Min(transferEndsBy, now));
     }
 }

@@ -7,8 +7,8 @@ namespace Gossip.Paxos;
 /// <remarks>The filter only delays and drops messages, which Paxos allows. Nodes of all versions answer the fences.</remarks>
 internal sealed class ResendFilter(NodeId self, List<(NodeId To, AcceptorRequest Request)> outgoing)
 {
-    /// <summary>The tags of fences lie between those of the proposer and that of the <see cref="Standby"/>.</summary>
-    private const ulong FirstTag = Standby.Tag / 2;
+    /// <summary>The tags of fences lie between those of the proposer and that of the <see cref="StandbyReplica"/>.</summary>
+    private const ulong FirstTag = StandbyReplica.Tag / 2;
 
     /// <summary>Bounds the reads that are remembered for a silent node.</summary>
     private const int MaxUnanswered = 32;
@@ -16,7 +16,7 @@ internal sealed class ResendFilter(NodeId self, List<(NodeId To, AcceptorRequest
     private readonly Dictionary<NodeId, Link> _links = [];
     private ulong _lastTag = FirstTag;
 
-    public static bool AnswersFence(AcceptorReply reply) => reply is not HeartbeatReply && reply.Tag is > FirstTag and < Standby.Tag;
+    public static bool AnswersFence(AcceptorReply reply) => reply is not HeartbeatReply && reply.Tag is > FirstTag and < StandbyReplica.Tag;
 
     /// <summary>Replaces the repeats among the outgoing requests, from an index on.</summary>
     public void Filter(int first)
@@ -38,7 +38,7 @@ internal sealed class ResendFilter(NodeId self, List<(NodeId To, AcceptorRequest
             return;
         }
 
-        if (reply is Accepted or Rejected or NeedsBase && reply.Tag >= link.LargeRound)
+        if (reply is Accepted or Rejected or MissingBaseReply && reply.Tag >= link.LargeRound)
         {
             link.LargeRound = null;
         }
@@ -130,7 +130,7 @@ internal sealed class ResendFilter(NodeId self, List<(NodeId To, AcceptorRequest
                 Unanswered.RemoveAt(Unanswered.FindIndex(static earlier => earlier.Request is Query or Inquiry));
             }
 
-            if (sent.Request is Accept accept && accept.Delta.SizeHint + accept.Note.Length > SlowLinks.SmallBytes)
+            if (sent.Request is Accept accept && accept.Delta.SizeHint + accept.Metadata.Length > SlowLinkLimits.SmallBytes)
             {
                 LargeRound = accept.Tag;
             }

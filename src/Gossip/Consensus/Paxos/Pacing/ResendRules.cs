@@ -8,13 +8,13 @@ internal static class ResendRules
     {
         Accept accept => accept.Delta.Full is not null || !accept.Delta.Batches.IsEmpty,
         Prepare => request.Register.Epoch > 0,
-        Stage or Install => SizeOf(request) > SlowLinks.SmallBytes,
+        StageRequest or InstallRequest => SizeOf(request) > SlowLinkLimits.SmallBytes,
         Query query => query.WantsDelta,
         RegisterCopyRequest copy => copy.WantsValue,
         _ => request is FetchChunk or Inquiry,
     };
 
-    public static int SizeOf(AcceptorRequest request) => request is Accept accept ? accept.Delta.SizeHint : WholeValue.In(request)?.Encoded.Length ?? 0;
+    public static int SizeOf(AcceptorRequest request) => request is Accept accept ? accept.Delta.SizeHint : FullValueAccessor.In(request)?.Encoded.Length ?? 0;
 
     /// <summary>Whether a request would move the same data as an earlier one.</summary>
     public static bool Repeats(AcceptorRequest request, AcceptorRequest earlier)
@@ -26,7 +26,7 @@ internal static class ResendRules
 
         return request switch
         {
-            Stage or Install => true,
+            StageRequest or InstallRequest => true,
             Accept accept => accept.Tag == earlier.Tag && accept.Delta.Base == ((Accept)earlier).Delta.Base,
             _ => request.Tag == earlier.Tag,
         };
@@ -35,11 +35,11 @@ internal static class ResendRules
     /// <summary>Whether a reply proves that a request has arrived. A phase uses one tag for several requests, so the kinds must match too.</summary>
     public static bool IsAnsweredBy(AcceptorRequest request, AcceptorReply reply) => request.Tag == reply.Tag && request switch
     {
-        Accept => reply is Accepted or Rejected or Moved or Absent,
-        Prepare => reply is Promise or Rejected or Moved or Absent,
-        Query => reply is Report or Moved or Absent,
-        Stage => reply is Staged or Moved or Absent,
-        Install => reply is Installed or Moved,
+        Accept => reply is Accepted or Rejected or EpochEndedReply or NoAcceptorReply,
+        Prepare => reply is Promise or Rejected or EpochEndedReply or NoAcceptorReply,
+        Query => reply is QueryReply or EpochEndedReply or NoAcceptorReply,
+        StageRequest => reply is StageReply or EpochEndedReply or NoAcceptorReply,
+        InstallRequest => reply is InstallReply or EpochEndedReply,
         RegisterCopyRequest => reply is RegisterCopy,
         FetchChunk => reply is StateChunk,
         _ => reply is InquiryReply,

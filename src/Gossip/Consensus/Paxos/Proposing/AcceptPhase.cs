@@ -7,7 +7,7 @@ internal sealed class AcceptPhase(
     ProposerState state, BatchBuilder batches, AcceptorProgress progress, ChangeQueue queue, RivalProposers rivals, IRegisterMaintenance? maintenance)
 {
     private RegisterValue? _proposed;
-    private ReadOnlyMemory<byte> _note;
+    private ReadOnlyMemory<byte> _metadata;
     private Ballot _nextBallot;
 
     /// <summary>Whether the running round proposes the last value of the epoch.</summary>
@@ -29,7 +29,7 @@ internal sealed class AcceptPhase(
         progress.OnProposed(before, batch, after);
         _proposed = after;
         state.AcceptorLagTracker.OnProposed(batch.Changes.Length);
-        _note = maintenance?.CreateNote(state.Now) ?? default;
+        _metadata = maintenance?.CreateRoundMetadata(state.Now) ?? default;
         _nextBallot = rivals.TakeBallot(); // above all known promises, so an acceptor that rejected this one can vote in the next round
         state.Enter(ProposerPhase.Accepting);
         state.Votes.Begin(state.Configuration!, needed);
@@ -41,7 +41,7 @@ internal sealed class AcceptPhase(
     {
         foreach (var acceptor in acceptors)
         {
-            state.Send(acceptor, new Accept(state.Ballot, _nextBallot, progress.DeltaFor(acceptor, _proposed!), _note));
+            state.Send(acceptor, new Accept(state.Ballot, _nextBallot, progress.DeltaFor(acceptor, _proposed!), _metadata));
         }
     }
 
@@ -73,7 +73,7 @@ internal sealed class AcceptPhase(
     /// Handles an acceptor that could not apply a delta, because it has a different value than expected. The acceptor is brought up to date even if the round
     /// is already decided. If other acceptors then fail, the remaining ones still agree, so no extra round is needed to determine the current value.
     /// </summary>
-    public void OnNeedsBase(NeedsBase needs)
+    public void OnNeedsBase(MissingBaseReply needs)
     {
         if (!progress.TryCorrect(needs))
         {
@@ -92,7 +92,7 @@ internal sealed class AcceptPhase(
     }
 
     /// <summary>
-    /// Offers the chosen value again, to a voter whose request or vote was lost. If it lacks the value, it answers with <see cref="NeedsBase"/>.
+    /// Offers the chosen value again, to a voter whose request or vote was lost. If it lacks the value, it answers with <see cref="MissingBaseReply"/>.
     /// </summary>
     public void OfferAgain(AcceptorId voter)
     {

@@ -27,7 +27,7 @@ internal sealed class AcceptorLagTracker
     private Instant _lastRoundAt;
     private Instant _announcedAt;
 
-    /// <summary>The voters that have been behind for <see cref="MaxLag"/>. It stays the same array until they are announced anew.</summary>
+    /// <summary>The voters that have been behind for <see cref="MaxLag"/>. It stays the same array until they are announced again.</summary>
     public ImmutableArray<VoterLag> Lags { get; private set; } = [];
 
     public void OnProposed(int changes) => _proposedChanges = changes;

@@ -2,7 +2,7 @@ namespace Gossip.Paxos;
 
 /// <summary>
 /// Tracks which value each acceptor probably holds, so that an accept request carries only the batches since that value. A wrong guess costs one round trip:
-/// the acceptor replies with <see cref="NeedsBase"/>. Pure (no I/O or clocks).
+/// the acceptor replies with <see cref="MissingBaseReply"/>. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class AcceptorProgress(ProposerState state)
 {
@@ -10,7 +10,7 @@ internal sealed class AcceptorProgress(ProposerState state)
 
     /// <summary>The last large delta that each acceptor was sent to catch up: where it starts, and the tag of its round.</summary>
     private readonly Dictionary<AcceptorId, (Position Held, ulong Tag)> _catchingUp = [];
-    private readonly History _history = new();
+    private readonly BatchHistory _history = new();
 
     /// <summary>Gets the delta for an accept request that is being sent.</summary>
     public ValueDelta DeltaFor(AcceptorId acceptor, RegisterValue value)
@@ -18,7 +18,7 @@ internal sealed class AcceptorProgress(ProposerState state)
         var held = _held[acceptor];
         var delta = _history.Since(held, value);
         var isBehind = held != state.Value!.Position;
-        if (isBehind && (value.State.IsLarge || delta.SizeHint > SlowLinks.SmallBytes))
+        if (isBehind && (value.State.IsLarge || delta.SizeHint > SlowLinkLimits.SmallBytes))
         {
             _catchingUp[acceptor] = (held, state.Tag);
             if (state.Phase == ProposerPhase.Leading)
@@ -57,7 +57,7 @@ internal sealed class AcceptorProgress(ProposerState state)
     /// Corrects a wrong guess. Returns false if the reply is outdated: an acceptor refuses every round that was sent before the delta that it needs, and
     /// sending that delta for each refusal would flood it.
     /// </summary>
-    public bool TryCorrect(NeedsBase needs)
+    public bool TryCorrect(MissingBaseReply needs)
     {
         var isOutdated = _catchingUp.TryGetValue(needs.From, out var sent) && sent.Held == needs.Held && needs.Tag <= sent.Tag;
         if (isOutdated || state.Configuration?.Contains(needs.From) != true)

@@ -17,10 +17,10 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
     /// <summary>The maximum number of changes in one round. An urgent change waits for the round in progress, so rounds must be short.</summary>
     private const int MaxRoundChanges = 1024;
 
-    private readonly LinkedList<Submission> _waiting = [];
-    private readonly List<Submission> _round = [];
+    private readonly LinkedList<QueuedChange> _waiting = [];
+    private readonly List<QueuedChange> _round = [];
 
-    public IReadOnlyCollection<Submission> Waiting => _waiting;
+    public IReadOnlyCollection<QueuedChange> Waiting => _waiting;
 
     public int Count => _waiting.Count + _round.Count;
 
@@ -28,7 +28,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
 
     public bool IsFull(bool isUrgent) => Count >= (isUrgent ? 2 * MaxWaiting : MaxWaiting);
 
-    public void Add(Submission submission, bool isUrgent)
+    public void Add(QueuedChange submission, bool isUrgent)
     {
         if (isUrgent)
         {
@@ -57,13 +57,13 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
             bytes += submission.Change.Body.Length;
             var outcome = evaluation.Run(submission.Change, out var result, submission.After);
             submission.Result = result;
-            submission.Verdict = outcome switch
+            submission.Status = outcome switch
             {
-                ChangeOutcome.Stale => Verdict.Stale,
-                ChangeOutcome.TooMany => Verdict.Busy,
-                ChangeOutcome.NeedsSerial => Verdict.NeedsSerial,
-                ChangeOutcome.Forgotten => Verdict.Forgotten,
-                _ => Verdict.Decided,
+                ChangeOutcome.Stale => ProposalStatus.Stale,
+                ChangeOutcome.TooMany => ProposalStatus.Busy,
+                ChangeOutcome.NeedsSerial => ProposalStatus.NeedsSerial,
+                ChangeOutcome.Forgotten => ProposalStatus.Forgotten,
+                _ => ProposalStatus.Decided,
             };
             if (outcome == ChangeOutcome.Applied)
             {
@@ -80,7 +80,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
     {
         foreach (var submission in _round)
         {
-            outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, submission.Verdict, submission.Result, value, ballot));
+            outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, submission.Status, submission.Result, value, ballot));
         }
 
         _round.Clear();
@@ -102,7 +102,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
     {
         foreach (var submission in _round.Concat(_waiting))
         {
-            outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, Verdict.NotLeader, Leader: leader));
+            outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, ProposalStatus.NotLeader, Leader: leader));
         }
 
         _round.Clear();
@@ -128,7 +128,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
             }
             else
             {
-                outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, Verdict.TimedOut));
+                outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, ProposalStatus.TimedOut));
             }
         }
 
@@ -136,7 +136,7 @@ internal sealed class ChangeQueue(ProposerOutbox outbox)
         {
             if (submission.Deadline <= now)
             {
-                outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, Verdict.TimedOut));
+                outbox.Outcomes.Add(new ProposalOutcome(submission.Ticket, ProposalStatus.TimedOut));
             }
             else
             {

@@ -36,7 +36,7 @@ internal sealed class InstallPhase(ProposerState state, ProposerOutbox outbox, P
         var opening = state.Value!.OpenNextEpoch();
         foreach (var acceptor in acceptors)
         {
-            outbox.Requests.Add(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = acceptor, Tag = state.Tag });
+            outbox.Requests.Add(new InstallRequest(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = acceptor, Tag = state.Tag });
         }
 
         state.ScheduleResend();
@@ -62,7 +62,7 @@ internal sealed class InstallPhase(ProposerState state, ProposerOutbox outbox, P
     /// Handles a voter that has not been installed in this epoch. The install request may carry any value of the epoch: the first value, or a later one
     /// together with its ballot. That is safe, because it has the same effect as a delayed accept request.
     /// </summary>
-    public void OnAbsent(Absent absent)
+    public void OnAbsent(NoAcceptorReply absent)
     {
         if (state.Phase == ProposerPhase.Installing || state.Register.Epoch == 0)
         {
@@ -77,12 +77,12 @@ internal sealed class InstallPhase(ProposerState state, ProposerOutbox outbox, P
 
         if (state.Chosen is { } chosen && chosen.Value.Configuration.Equals(state.Configuration))
         {
-            state.Send(absent.To, new Install(chosen.Ballot, chosen.Value));
+            state.Send(absent.To, new InstallRequest(chosen.Ballot, chosen.Value));
         }
         else if (state.Phase == ProposerPhase.Preparing && prepare.Promises.Count > 0)
         {
             var (accepted, value, _) = prepare.Promises.First().Value;
-            state.Send(absent.To, new Install(accepted, value));
+            state.Send(absent.To, new InstallRequest(accepted, value));
         }
         else if (IsEarlier(absent.Register) && absent.Configuration is { } earlier && IsLatestReported(earlier))
         {

@@ -3,12 +3,12 @@ namespace Gossip.Paxos;
 /// <summary>Phase 1 of Paxos: collects the acceptors' promises for a ballot, and finds the value to build on. Pure (no I/O or clocks).</summary>
 internal sealed class PreparePhase(ProposerState state, Acceptor? own)
 {
-    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundMetadata? Note)> _promises = [];
+    private readonly Dictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundMetadata? Metadata)> _promises = [];
 
     /// <summary>The value from which the promises are deltas. Any value is correct here; a recent one keeps them short.</summary>
     private RegisterValue? _base;
 
-    public IReadOnlyDictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundMetadata? Note)> Promises => _promises;
+    public IReadOnlyDictionary<AcceptorId, (Ballot Accepted, RegisterValue Value, RoundMetadata? Metadata)> Promises => _promises;
 
     public void Begin(Ballot ballot, int needed)
     {
@@ -38,8 +38,8 @@ internal sealed class PreparePhase(ProposerState state, Acceptor? own)
         state.ScheduleResend();
     }
 
-    /// <summary>Handles a promise. Once enough acceptors have promised, returns the highest ballot that they have accepted, and its note.</summary>
-    public (Ballot Accepted, RoundMetadata? Note)? OnPromise(Promise promise)
+    /// <summary>Handles a promise. Once enough acceptors have promised, returns the highest ballot that they have accepted, and its metadata.</summary>
+    public (Ballot Accepted, RoundMetadata? Metadata)? OnPromise(Promise promise)
     {
         if (promise.Ballot != state.Ballot || !state.Configuration!.Contains(promise.From))
         {
@@ -52,7 +52,7 @@ internal sealed class PreparePhase(ProposerState state, Acceptor? own)
             return null;
         }
 
-        _promises[promise.From] = (promise.Accepted, value, promise.Note);
+        _promises[promise.From] = (promise.Accepted, value, promise.Metadata);
         state.Votes.Agree(promise.From);
         if (!state.Votes.IsWon)
         {
@@ -63,6 +63,6 @@ internal sealed class PreparePhase(ProposerState state, Acceptor? own)
         var highest = _promises.Values.Max(static other => other.Accepted);
         state.Value = _promises.Values.Last(other => other.Accepted == highest).Value;
         _base = null;
-        return (highest, _promises.Values.FirstOrDefault(other => other.Accepted == highest && other.Note is not null).Note);
+        return (highest, _promises.Values.FirstOrDefault(other => other.Accepted == highest && other.Metadata is not null).Metadata);
     }
 }

@@ -41,14 +41,14 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
     {
         if (_bytes + proposal.Size > MaxBytes && !proposer.IsUrgent(proposal.Change))
         {
-            return new ProposalAnswer(proposal.Change.Id, Verdict.Busy);
+            return new ProposalAnswer(proposal.Change.Id, ProposalStatus.Busy);
         }
 
         // A mistaken manual recovery can leave two registers. If this register decided a change for a client of the other one, the change would appear to
         // succeed, but be missing from the client's register.
         if (proposal.Register != Guid.Empty && proposer.Configuration is not null && proposal.Register != proposer.Register.Id)
         {
-            return new ProposalAnswer(proposal.Change.Id, Verdict.NotLeader);
+            return new ProposalAnswer(proposal.Change.Id, ProposalStatus.NotLeader);
         }
 
         // Cap the deadline, so that a pending change does not outlast its session's results.
@@ -75,7 +75,7 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
 
         _bytes -= proposal.Size;
         RemoveSequence(proposal.Change.Id);
-        var decided = outcome.Verdict == Verdict.Decided ? outcome.Value : null;
+        var decided = outcome.Status == ProposalStatus.Decided ? outcome.Value : null;
         if (decided is not null && outcome.Ballot != _answeredRound)
         {
             _answeredRound = outcome.Ballot;
@@ -83,13 +83,13 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
             _deltaCopies.Clear();
         }
 
-        var findings = decided is null ? null : Answer(now, proposal.ReadQueries, decided);
-        var delta = decided is not null && findings is null ? GetDelta(proposal, decided) : null;
+        var queryResults = decided is null ? null : Answer(now, proposal.ReadQueries, decided);
+        var delta = decided is not null && queryResults is null ? GetDelta(proposal, decided) : null;
         var serial = proposal.After is not null && outcome.Value is { } chosen ? chosen.Serial : Proposal.NoSerial;
         return new ProposalAnswer(
-            proposal.Change.Id, outcome.Verdict, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot, serial)
+            proposal.Change.Id, outcome.Status, outcome.Result, outcome.Leader, delta, delta is null ? Ballot.None : outcome.Ballot, serial)
         {
-            Findings = findings,
+            QueryResults = queryResults,
             Height = answerer is null ? 0 : decided?.State.Height ?? 0,
         };
     }
@@ -115,16 +115,16 @@ internal sealed class ProposalHandler(Proposer proposer, ProposerTiming timing, 
         }
     }
 
-    private Findings? Answer(Instant now, ReadQueries? questions, RegisterValue value)
+    private ReadQueryResults? Answer(Instant now, ReadQueries? questions, RegisterValue value)
     {
         if (questions is null || answerer is null)
         {
             return null;
         }
 
-        var findings = (_answerBytes < MaxRoundAnswerBytes ? questions : ReadQueries.None).Answer(now, answerer, value);
-        _answerBytes += findings.SizeHint;
-        return findings;
+        var queryResults = (_answerBytes < MaxRoundAnswerBytes ? questions : ReadQueries.None).Answer(now, answerer, value);
+        _answerBytes += queryResults.SizeHint;
+        return queryResults;
     }
 
     /// <summary>Gets the delta that brings a client up to date. A read always gets one. A write may get batches, but never the whole value.</summary>

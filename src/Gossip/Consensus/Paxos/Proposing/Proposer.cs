@@ -145,15 +145,15 @@ internal sealed class Proposer
         var isUrgent = IsUrgent(change);
         if (_state.Configuration is null)
         {
-            Complete(ticket, Verdict.NoRegister);
+            Complete(ticket, ProposalStatus.NoRegister);
         }
         else if (_queue.IsFull(isUrgent))
         {
-            Complete(ticket, Verdict.Busy);
+            Complete(ticket, ProposalStatus.Busy);
         }
         else if (_state.Phase == ProposerPhase.Idle && !takeOver && _rivals.IsOtherActive(now))
         {
-            _outbox.Outcomes.Add(new ProposalOutcome(ticket, Verdict.NotLeader, Leader: _rivals.Leader));
+            _outbox.Outcomes.Add(new ProposalOutcome(ticket, ProposalStatus.NotLeader, Leader: _rivals.Leader));
         }
         else
         {
@@ -162,7 +162,7 @@ internal sealed class Proposer
                 _rivals.OnTakeover();
             }
 
-            _queue.Add(new Submission(ticket, change, deadline, after), isUrgent);
+            _queue.Add(new QueuedChange(ticket, change, deadline, after), isUrgent);
             _maintenance?.OnChangeReceived(now, change);
             _machine.Advance();
         }
@@ -318,36 +318,36 @@ internal sealed class Proposer
         _state.Now = now;
 
         // An acceptor that replies with Absent is not voting, so it counts as silent until it sends a different reply.
-        if (reply is not Absent)
+        if (reply is not NoAcceptorReply)
         {
             _state.Responses.OnReply(reply.From);
         }
 
-        NoteConfirmation(reply);
+        RecordConfirmation(reply);
 
         switch (reply)
         {
-            case Moved moved:
+            case EpochEndedReply moved:
                 if (IsTrusted(moved))
                 {
                     _machine.Follow(moved.Register, moved.Configuration, opening: null);
                 }
 
                 break;
-            case Absent { IsOtherReplica: true } absent:
+            case NoAcceptorReply { IsOtherReplica: true } absent:
                 _outbox.Lost.Add(absent.To);
                 break;
-            case Absent absent:
+            case NoAcceptorReply absent:
                 _install.OnAbsent(absent);
                 break;
-            case Staged or Report { IsLeaving: false } when reply.Tag == _voterChange.StageTag:
+            case StageReply or QueryReply { IsLeaving: false } when reply.Tag == _voterChange.StageTag:
                 if (_voterChange.OnStaged(reply.From))
                 {
                     _machine.Advance();
                 }
 
                 break;
-            case NeedsBase needs:
+            case MissingBaseReply needs:
                 _accept.OnNeedsBase(needs);
                 break;
             case { } when reply.Tag == _state.Tag:
@@ -379,7 +379,7 @@ internal sealed class Proposer
         _machine.Advance();
     }
 
-    private void NoteConfirmation(AcceptorReply reply)
+    private void RecordConfirmation(AcceptorReply reply)
     {
         if (reply is Accepted && _state.Configuration?.Contains(reply.From) == true)
         {
@@ -395,7 +395,7 @@ internal sealed class Proposer
     /// Whether to believe a reply that says this epoch is over. An epoch that is over stays over, so even a late reply counts, if it comes from a voter of
     /// this epoch or the next.
     /// </summary>
-    private bool IsTrusted(Moved moved)
+    private bool IsTrusted(EpochEndedReply moved)
     {
         // A slot in the bootstrap list does not identify a replica, so only a reply to the latest request counts.
         if (_state.Register.Epoch == 0)
@@ -410,5 +410,5 @@ internal sealed class Proposer
     private bool IsNextVoter(NodeId node) =>
         NextVoters.Any(voter => voter.Node == node) || (_state.Phase == ProposerPhase.Installing && _state.Value!.NextConfiguration!.HasVoterOn(node));
 
-    private void Complete(Ticket ticket, Verdict verdict) => _outbox.Outcomes.Add(new ProposalOutcome(ticket, verdict));
+    private void Complete(Ticket ticket, ProposalStatus status) => _outbox.Outcomes.Add(new ProposalOutcome(ticket, status));
 }

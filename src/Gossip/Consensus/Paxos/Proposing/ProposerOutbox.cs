@@ -13,7 +13,7 @@ internal sealed class ProposerOutbox
 
     public List<ProposalOutcome> Outcomes { get; } = [];
 
-    /// <summary>Acceptors that are lost for good, because their node has a different replica id.</summary>
+    /// <summary>Acceptors that are permanently lost, because their node has a different replica id.</summary>
     public List<AcceptorId> Lost { get; } = [];
 
     /// <summary>Finished changes of the voters. <c>Succeeded</c> is true if the new voters have taken over.</summary>
@@ -30,10 +30,15 @@ internal sealed class ProposerOutbox
 
 /// <summary>The outcome of a change at this proposer.</summary>
 /// <param name="Ticket">The number of the request.</param>
-/// <param name="Verdict">The outcome.</param>
+/// <param name="Status">The outcome.</param>
 /// <param name="Result">The result of the change.</param>
 /// <param name="Value">The chosen value after the round, for a decided change.</param>
 /// <param name="Ballot">The ballot in which the value was chosen.</param>
 /// <param name="Leader">The other proposer to ask, if any.</param>
 internal readonly record struct ProposalOutcome(
-    Ticket Ticket, Verdict Verdict, ReadOnlyMemory<byte> Result = default, RegisterValue? Value = null, Ballot Ballot = default, NodeInstance Leader = default);
+    Ticket Ticket,
+    ProposalStatus Status,
+    ReadOnlyMemory<byte> Result = default,
+    RegisterValue? Value = null,
+    Ballot Ballot = default,
+    NodeInstance Leader = default);

@@ -31,7 +31,7 @@ internal sealed class ProposerState(ProposerTiming timing, ProposerOutbox outbox
     /// <summary>The last value that this proposer saw chosen, and the ballot in which it was chosen.</summary>
     public (RegisterValue Value, Ballot Ballot)? Chosen { get; set; }
 
-    public Votes Votes { get; } = new();
+    public VoteTally Votes { get; } = new();
 
     public AcceptorResponses Responses { get; } = new();
 

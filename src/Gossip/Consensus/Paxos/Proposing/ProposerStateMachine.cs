@@ -66,9 +66,9 @@ internal sealed class ProposerStateMachine(
         switch (reply)
         {
             case Promise promise when state.Phase == ProposerPhase.Preparing:
-                if (prepare.OnPromise(promise) is var (highestAccepted, note))
+                if (prepare.OnPromise(promise) is var (highestAccepted, metadata))
                 {
-                    OnPrepared(highestAccepted, note);
+                    OnPrepared(highestAccepted, metadata);
                 }
 
                 break;
@@ -82,7 +82,7 @@ internal sealed class ProposerStateMachine(
             case Rejected rejected when state.Phase is ProposerPhase.Preparing or ProposerPhase.Accepting:
                 OnRejected(rejected);
                 break;
-            case Installed when state.Phase == ProposerPhase.Installing:
+            case InstallReply when state.Phase == ProposerPhase.Installing:
                 if (install.OnInstalled(reply.From) is { } opening)
                 {
                     OnOpened(opening);
@@ -91,10 +91,10 @@ internal sealed class ProposerStateMachine(
                 break;
 
             // A voter that had missed the start of the epoch has entered it, and can vote now.
-            case Installed when state.Phase == ProposerPhase.Preparing && state.Votes.Missing.Contains(reply.From):
+            case InstallReply when state.Phase == ProposerPhase.Preparing && state.Votes.Missing.Contains(reply.From):
                 prepare.Send([reply.From]);
                 break;
-            case Installed when state.Phase == ProposerPhase.Accepting && state.Votes.Missing.Contains(reply.From):
+            case InstallReply when state.Phase == ProposerPhase.Accepting && state.Votes.Missing.Contains(reply.From):
                 accept.Send([reply.From]);
                 break;
         }
@@ -210,7 +210,7 @@ internal sealed class ProposerStateMachine(
     }
 
     /// <summary>Makes this proposer the coordinator, after enough acceptors have promised.</summary>
-    private void OnPrepared(Ballot highestAccepted, RoundMetadata? note)
+    private void OnPrepared(Ballot highestAccepted, RoundMetadata? metadata)
     {
         rivals.OnElected();
         accept.OnPrepared(prepare);
@@ -224,7 +224,7 @@ internal sealed class ProposerStateMachine(
         var stayedCoordinator = highestAccepted == Ballot.None && state.Register == install.Opened;
         if (maintenance is not null && !stayedCoordinator)
         {
-            maintenance.OnBecameCoordinator(state.Now, note);
+            maintenance.OnBecameCoordinator(state.Now, metadata);
             foreach (var submission in queue.Waiting)
             {
                 maintenance.OnChangeReceived(state.Now, submission.Change);

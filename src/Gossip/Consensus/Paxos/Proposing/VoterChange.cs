@@ -93,7 +93,7 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
     {
         foreach (var voter in Unstaged)
         {
-            outbox.Requests.Add(new Stage(Ballot.None, state.Value!) { Register = state.Register, To = voter, Tag = StageTag });
+            outbox.Requests.Add(new StageRequest(Ballot.None, state.Value!) { Register = state.Register, To = voter, Tag = StageTag });
         }
 
         state.ScheduleResend();
@@ -112,7 +112,7 @@ internal sealed class VoterChange(ProposerState state, ProposerTiming timing, Pr
         foreach (var voter in Unstaged)
         {
             // A voter of this epoch already has the value. It is only asked whether it is present.
-            state.Send(voter, state.Configuration!.Contains(voter) ? new Query(value.Position, WantsDelta: false) : new Stage(ballot, value), StageTag);
+            state.Send(voter, state.Configuration!.Contains(voter) ? new Query(value.Position, WantsDelta: false) : new StageRequest(ballot, value), StageTag);
         }
     }
 

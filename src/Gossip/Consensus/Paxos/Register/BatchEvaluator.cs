@@ -193,9 +193,9 @@ internal enum ChangeOutcome
     /// <summary>The epoch is over, because new voters have been chosen. The change must be retried in the next epoch.</summary>
     Sealed,
 
-    /// <summary>See <see cref="Verdict.NeedsSerial"/>.</summary>
+    /// <summary>See <see cref="ProposalStatus.NeedsSerial"/>.</summary>
     NeedsSerial,
 
-    /// <summary>See <see cref="Verdict.Forgotten"/>.</summary>
+    /// <summary>See <see cref="ProposalStatus.Forgotten"/>.</summary>
     Forgotten,
 }

@@ -5,7 +5,7 @@ namespace Gossip.Paxos;
 
 /// <summary>
 /// Identifies a register and its predecessor. Each register has a random identity, its incarnation, which no other cluster shares. A register that loses a
-/// majority of its voters for good is replaced by a successor with a new incarnation.
+/// majority of its voters permanently is replaced by a successor with a new incarnation.
 /// </summary>
 /// <param name="Incarnation">The random identity of the register.</param>
 /// <param name="Parent">The incarnation that this one replaced. Empty for a first register.</param>

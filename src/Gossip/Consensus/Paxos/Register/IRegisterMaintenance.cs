@@ -7,7 +7,7 @@ namespace Gossip.Paxos;
 /// cluster's table needs no such work.
 /// </summary>
 /// <remarks>
-/// Implementations are pure (no I/O or clocks). They only queue their messages, which their owner sends after each call to the agreement engine.
+/// Implementations are pure (no I/O or clocks). They only queue their messages, which their owner sends after each call to the Paxos engine.
 /// </remarks>
 internal interface IRegisterMaintenance
 {
@@ -19,8 +19,8 @@ internal interface IRegisterMaintenance
     /// ballot cannot succeed. <see cref="OnChangeReceived"/> is then called again for each waiting change.
     /// </summary>
     /// <param name="now">The time.</param>
-    /// <param name="note">The note of the latest round, or null if it is not known.</param>
-    void OnBecameCoordinator(Instant now, RoundMetadata? note);
+    /// <param name="metadata">The metadata of the latest round, or null if it is not known.</param>
+    void OnBecameCoordinator(Instant now, RoundMetadata? metadata);
 
     /// <summary>Called when another coordinator has replaced this one, so that no large state stays in memory.</summary>
     void OnReplaced()
@@ -28,7 +28,7 @@ internal interface IRegisterMaintenance
     }
 
     /// <summary>Creates the body of the <see cref="RoundMetadata"/> for the round that is starting, or returns an empty buffer.</summary>
-    ReadOnlyMemory<byte> CreateNote(Instant now);
+    ReadOnlyMemory<byte> CreateRoundMetadata(Instant now);
 
     /// <summary>Does the work that is due at the given time.</summary>
     void OnTick(Instant now);

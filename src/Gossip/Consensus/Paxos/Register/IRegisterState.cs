@@ -41,8 +41,8 @@ internal interface IRegisterState
     /// <returns>The change, or an empty buffer if there is nothing to copy.</returns>
     ReadOnlyMemory<byte> CreateSuccessorChange(long above);
 
-    /// <summary>The number of batches that a <see cref="History"/> keeps. The default covers a few seconds of a busy register.</summary>
-    int HistoryCapacity => History.UsualCapacity;
+    /// <summary>The number of batches that a <see cref="BatchHistory"/> keeps. The default covers a few seconds of a busy register.</summary>
+    int HistoryCapacity => BatchHistory.UsualCapacity;
 
     /// <summary>The least <see cref="ReplicaIdentity.Version"/> of a directory with this state. It keeps away the releases that cannot read it.</summary>
     int DirectoryVersion => ReplicaIdentity.SmallVersion;

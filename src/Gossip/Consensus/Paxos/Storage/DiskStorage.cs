@@ -47,7 +47,7 @@ internal sealed class DiskStorage : IAcceptorStorage
     public bool HasLongLog => _files.IsLarge && !_mustReplaceLog && _files.LogBytes >= _files.Limits.CompactAt;
 
     /// <summary>Runs a checkpoint. Votes may have to wait for it, so it never depends on the thread pool.</summary>
-    public Action<Action> RunInBackground { get; set; } = static action => Workers.Queue(new WorkItem(action));
+    public Action<Action> RunInBackground { get; set; } = static action => DedicatedThreadPool.Queue(new WorkItem(action));
 
     /// <summary>Delays each write, to simulate a slow disk.</summary>
     public Func<Task>? WriteDelay { get; set; }

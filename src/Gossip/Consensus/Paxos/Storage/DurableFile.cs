@@ -35,7 +35,7 @@ internal static class DurableFile
         }
     }
 
-    /// <summary>Writes the bytes and the name of a file anew, so that nothing depends on an earlier flush that may have failed.</summary>
+    /// <summary>Writes the bytes and the name of a file again, so that nothing depends on an earlier flush that may have failed.</summary>
     /// <returns>False if the file system cannot flush.</returns>
     public static bool Replace(string path, string name, ReadOnlySpan<byte> bytes, Action<DiskStep>? beforeStep)
     {

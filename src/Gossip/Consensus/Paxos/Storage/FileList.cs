@@ -5,7 +5,7 @@ namespace Gossip.Paxos;
 
 /// <summary>
 /// The files that come before the current log in a directory of version 2. The file <c>checkpoint</c> holds this list in place of a record, and the field
-/// numbers tell the two apart. A file is listed only after its bytes and its name were flushed, so a start need not write it anew.
+/// numbers tell the two apart. A file is listed only after its bytes and its name were flushed, so a start need not write it again.
 /// </summary>
 /// <param name="Checkpoint">The checkpoint, which is one <see cref="LargeRecord"/>.</param>
 /// <param name="Logs">The logs that follow it, in order. They get no more frames.</param>

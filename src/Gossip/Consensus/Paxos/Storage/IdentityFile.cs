@@ -31,7 +31,7 @@ internal static class IdentityFile
             throw new TableStoreException(
                 TableStoreFailure.TooNew,
                 $"The data directory '{path}' was written by a newer version of this library. Run that version, or give the node an empty directory. "
-                + $"{DataLoss.OfDirectory}.");
+                + $"{DataLossWarning.OfDirectory}.");
         }
 
         return identity;

@@ -38,5 +38,5 @@ internal static class OutdatedMark
     public static string DescribeRemedy() =>
         "Move this directory away and restart the node, which then fetches the data from the other members. "
         + $"If the other copy still runs with the same {nameof(GossipOptions.NodeId)}, give this node another one. "
-        + $"{DataLoss.OfDirectory}. If the other copy is lost, see \"A directory is outdated\" in docs/orleans/recovery.md.";
+        + $"{DataLossWarning.OfDirectory}. If the other copy is lost, see \"A directory is outdated\" in docs/orleans/recovery.md.";
 }

@@ -37,16 +37,16 @@ internal sealed partial record ReplicaMetadata(
 {
     private const string FileName = "replica";
 
-    /// <summary>The cautious assumption about a directory that has a replica but no readable note.</summary>
+    /// <summary>The cautious assumption about a directory that has a replica but no readable metadata.</summary>
     public static ReplicaMetadata Assumed { get; } = new("", HasTable: true, Successions: 0, Epoch: 0, IsVoter: true, "");
 
-    /// <summary>Reads the note of a directory. Returns null if it is missing or damaged.</summary>
+    /// <summary>Reads the metadata of a directory. Returns null if it is missing or damaged.</summary>
     public static ReplicaMetadata? Load(string directory)
     {
         try
         {
             var bytes = File.ReadAllBytes(Path.Combine(directory, FileName));
-            return LogFrame.TryRead(bytes, out _, out var payload) && TryRead(payload, out var note) ? note : null;
+            return LogFrame.TryRead(bytes, out _, out var payload) && TryRead(payload, out var metadata) ? metadata : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

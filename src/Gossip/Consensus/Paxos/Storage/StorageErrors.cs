@@ -7,13 +7,13 @@ internal static class StorageErrors
 {
     public static TableStoreException Unwritable(string path, Exception inner) => new(
         TableStoreFailure.Unwritable,
-        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. {DiskErrorHints.For(path, inner)} {DataLoss.OfDirectory}.",
+        $"The data directory '{path}' cannot be used: {inner.Message.TrimEnd('.')}. {DiskErrorHints.For(path, inner)} {DataLossWarning.OfDirectory}.",
         inner);
 
     public static TableStoreException Damaged(string path, string file, string problem, bool isOnlyLastWrite = false) => new(
         TableStoreFailure.Damaged,
         $"In the data directory '{path}', the file '{file}' {problem}. The node cannot safely vote with damaged data. "
-        + $"Move the directory away and restart the node, which then fetches the data from the other members. {DataLoss.OfDirectory}.")
+        + $"Move the directory away and restart the node, which then fetches the data from the other members. {DataLossWarning.OfDirectory}.")
     {
         Damage = new StorageDamage(file, problem) { IsOnlyLastWrite = isOnlyLastWrite },
     };

@@ -88,7 +88,7 @@ internal sealed class StorageRecovery(StorageDirectory directory, RecordFormat f
         return new StorageContents(null, null, 0, new StoredFile(0, 0, 0), 0);
     }
 
-    /// <summary>Reads a directory of version 1, and writes both of its files anew.</summary>
+    /// <summary>Reads a directory of version 1, and writes both of its files again.</summary>
     private StorageContents RecoverSmall(Acceptor acceptor, ReadOnlySpan<byte> record, StoredFile log)
     {
         LogEnd end;

@@ -5,11 +5,11 @@ namespace Gossip.Paxos;
 
 /// <summary>
 /// Finds the members that were already gone while the register had its majority. They cannot have become voters since, so a succession neither waits for
-/// them nor counts them. Nodes that have restarted since learn of them from the others' notices. Pure (no I/O or clocks).
+/// them nor counts them. Nodes that have restarted since learn of them from the others' announcements. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class DeadMemberHistory(PaxosContext context)
 {
-    /// <summary>The most members in a notice, whose size limit is shared with the user's metadata.</summary>
+    /// <summary>The most members in an announcement, whose size limit is shared with the user's metadata.</summary>
     public const int MaxAnnounced = 16;
 
     /// <summary>Gossip can report the members of one failure this far apart.</summary>
@@ -42,12 +42,12 @@ internal sealed class DeadMemberHistory(PaxosContext context)
 
     public bool Contains(PaxosPeer peer) => MayBeLeftOut(peer) && (Witnessed.Contains(AcceptorOf(peer)) || IsReportedByOthers(AcceptorOf(peer)));
 
-    private static AcceptorId AcceptorOf(PaxosPeer peer) => new(peer.Id, peer.Notice!.ReplicaId);
+    private static AcceptorId AcceptorOf(PaxosPeer peer) => new(peer.Id, peer.Announcement!.ReplicaId);
 
     private bool IsReportedByOthers(AcceptorId gone) => context.Peers.Values.Any(other =>
-        other is { IsPresent: true, Notice: { } notice } && notice.HistoryId == context.HistoryId && notice.GoneEarlier.Contains(gone));
+        other is { IsPresent: true, Announcement: { } announcement } && announcement.HistoryId == context.HistoryId && announcement.GoneEarlier.Contains(gone));
 
-    private static bool MayBeLeftOut(PaxosPeer peer) => peer is { Presence: PeerPresence.Dead, Notice.IsDurable: false };
+    private static bool MayBeLeftOut(PaxosPeer peer) => peer is { Presence: PeerPresence.Dead, Announcement.IsDurable: false };
 
     private bool MayHaveBetterCopy(PaxosPeer peer)
     {

@@ -37,7 +37,7 @@ internal sealed class LocalCopy(PaxosContext context)
             Consent = context.Listing?.Consent.Answer(now, request) ?? Guid.Empty,
             IsLeaving = isLeaving,
         };
-        context.Outbox.Replies.Add(new GatedReply(from, copy, null, null));
+        context.Outbox.Replies.Add(new DurableReply(from, copy, null, null));
     }
 
     /// <summary>Starts a search for the latest copy of the node's register, with this node's copy as the first answer.</summary>

@@ -32,36 +32,37 @@ internal sealed class ProcessExitProof(PaxosContext context)
         var haveAllEnded = true;
         foreach (var peer in context.Peers.Values.Where(static peer => peer.Presence == PeerPresence.Dead))
         {
-            var notice = peer.Notice ?? peer.TableNotice;
-            if (notice is not null && IsGone(peer, notice))
+            var announcement = peer.Announcement ?? peer.TableAnnouncement;
+            if (announcement is not null && IsGone(peer, announcement))
             {
-                peers[peer.Id] = peer with { Presence = PeerPresence.Left, Notice = notice };
+                peers[peer.Id] = peer with { Presence = PeerPresence.Left, Announcement = announcement };
             }
             else
             {
-                haveAllEnded &= notice?.IsObserver ?? IsFree(peer);
+                haveAllEnded &= announcement?.IsObserver ?? IsFree(peer);
             }
         }
 
         return haveAllEnded ? peers : context.Peers;
     }
 
-    private bool IsGone(PaxosPeer peer, PaxosAnnouncement notice)
+    private bool IsGone(PaxosPeer peer, PaxosAnnouncement announcement)
     {
-        if (notice.IsDurable || !IsOnThisMachine(notice))
+        if (announcement.IsDurable || !IsOnThisMachine(announcement))
         {
             return false;
         }
 
-        if (!_gone.Contains(notice.ReplicaId) && IsFree(peer))
+        if (!_gone.Contains(announcement.ReplicaId) && IsFree(peer))
         {
-            _gone.Add(notice.ReplicaId);
+            _gone.Add(announcement.ReplicaId);
         }
 
-        return _gone.Contains(notice.ReplicaId);
+        return _gone.Contains(announcement.ReplicaId);
     }
 
-    private bool IsOnThisMachine(PaxosAnnouncement notice) => notice.Loopback != Guid.Empty && notice.Loopback == context.Setup.Bootstrap.Loopback!.Id;
+    private bool IsOnThisMachine(PaxosAnnouncement announcement) =>
+        announcement.Loopback != Guid.Empty && announcement.Loopback == context.Setup.Bootstrap.Loopback!.Id;
 
     private bool IsFree(PaxosPeer peer) =>
         peer.Address.IsLoopback && (peer.Address == context.Setup.Address || context.Setup.Bootstrap.Loopback!.IsFree(peer.Address));

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Gossip.Paxos;
 
 /// <summary>
-/// Determines whether a register can never decide again, because a majority of its current acceptors is lost for good. Only an acceptor's own node can prove
+/// Determines whether a register can never decide again, because a majority of its current acceptors is permanently lost. Only an acceptor's own node can prove
 /// that the acceptor is lost. The node does so by reporting a different replica id, or by leaving while its storage is only in memory. A node that is merely
 /// unreachable proves nothing, but see <see cref="ProcessExitProof"/> and <see cref="UnlistedVoters"/>. Pure (no I/O or clocks).
 /// </summary>
@@ -44,11 +44,11 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
         var holders = isProven ? peers.Values.Where(MayHaveCopy).ToList() : [];
         return new QuorumLoss(lost, isProven, isSuspected, [.. holders.Where(static peer => !peer.IsPresent)])
         {
-            Opening = holders.Find(static peer => peer is { IsPresent: true, Notice: null }),
+            Opening = holders.Find(static peer => peer is { IsPresent: true, Announcement: null }),
         };
 
-        bool MayHaveCopy(PaxosPeer peer) => peer.Notice is { } notice
-            ? notice.OffersVote && !peer.HasLeftWithoutStorage && isUnlisted?.Invoke(new(peer.Id, notice.ReplicaId)) != true
+        bool MayHaveCopy(PaxosPeer peer) => peer.Announcement is { } announcement
+            ? announcement.OffersVote && !peer.HasLeftWithoutStorage && isUnlisted?.Invoke(new(peer.Id, announcement.ReplicaId)) != true
             : peer.MayHaveUnopenedCopy(configuration);
 
         bool IsLost(AcceptorId voter, Func<PaxosPeer, bool> showsLoss)
@@ -72,7 +72,7 @@ internal sealed record QuorumLoss(ImmutableArray<AcceptorId> Lost, bool IsProven
 
     /// <summary>Whether an acceptor of another node is present and votes in the register of <paramref name="historyId"/>.</summary>
     public static bool Serves(AcceptorId voter, HistoryId historyId, IReadOnlyDictionary<NodeId, PaxosPeer> peers) =>
-        peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Notice: { OffersVote: true } notice }
-        && notice.ReplicaId == voter.ReplicaId
-        && notice.HistoryId.Incarnation == historyId.Incarnation;
+        peers.GetValueOrDefault(voter.Node) is { IsPresent: true, Announcement: { OffersVote: true } announcement }
+        && announcement.ReplicaId == voter.ReplicaId
+        && announcement.HistoryId.Incarnation == historyId.Incarnation;
 }

@@ -35,7 +35,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
     public PaxosPeer? Awaited { get; private set; }
 
     public static string DescribeAwaited(PaxosPeer peer, string register) =>
-        $"{peer} {(peer.Notice is null ? "is still opening" : "has not sent its copy of")} the {register}, and may have the latest data. "
+        $"{peer} {(peer.Announcement is null ? "is still opening" : "has not sent its copy of")} the {register}, and may have the latest data. "
         + "Wait for it, or stop that node if it is stuck";
 
     /// <summary>Whether the search has made no progress for <see cref="SuccessionTiming.CopyTimeout"/>.</summary>
@@ -78,9 +78,9 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         }
 
         var silent = peers.Where(peer => MustAnswer(peer) && !_copies.ContainsKey(peer.Id)).ToList();
-        foreach (var peer in silent.Where(peer => isDue && peer.Notice is not null))
+        foreach (var peer in silent.Where(peer => isDue && peer.Announcement is not null))
         {
-            Ask(peer.Id, peer.Notice!.ReplicaId, wantsValue: false, requests);
+            Ask(peer.Id, peer.Announcement!.ReplicaId, wantsValue: false, requests);
         }
 
         // A node that never votes has at most what it has read, so it holds the search up only while no other member has a copy.
@@ -90,9 +90,9 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         return fetch && hasEnoughAnswers ? Fetch(now, isDue, peers, requests) : null;
     }
 
-    private bool MustAnswer(PaxosPeer peer) => peer.IsPresent && (peer.Notice is not null || peer.MayHaveUnopenedCopy(voters));
+    private bool MustAnswer(PaxosPeer peer) => peer.IsPresent && (peer.Announcement is not null || peer.MayHaveUnopenedCopy(voters));
 
-    private bool MaySkip(PaxosPeer peer) => _skipsObservers && peer.Notice is { IsObserver: true } && !voters.HasVoterOn(peer.Id);
+    private bool MaySkip(PaxosPeer peer) => _skipsObservers && peer.Announcement is { IsObserver: true } && !voters.HasVoterOn(peer.Id);
 
     private RegisterCopy? Fetch(Instant now, bool isDue, IReadOnlyCollection<PaxosPeer> peers, List<(NodeId To, AcceptorRequest Request)> requests)
     {

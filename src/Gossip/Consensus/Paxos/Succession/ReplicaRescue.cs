@@ -80,18 +80,18 @@ internal sealed class ReplicaRescue(PaxosContext context, LocalCopy localCopy)
     /// <summary>Whether a member exchanges copies with this node. It must use the same register, or be about to: it has none, or an older one.</summary>
     private bool IsPartner(PaxosPeer peer)
     {
-        if (!peer.IsPresent || (peer.Notice ?? peer.TableNotice) is not { IsObserver: false })
+        if (!peer.IsPresent || (peer.Announcement ?? peer.TableAnnouncement) is not { IsObserver: false })
         {
             return false;
         }
 
-        return peer.Notice?.HistoryId is not { IsNone: false } theirs || theirs == context.HistoryId || theirs.Ordinal < context.HistoryId.Ordinal;
+        return peer.Announcement?.HistoryId is not { IsNone: false } theirs || theirs == context.HistoryId || theirs.Ordinal < context.HistoryId.Ordinal;
     }
 
     private bool IsHandedOver(List<PaxosPeer> partners, Dictionary<NodeId, RegisterCopy> copies)
     {
         var own = copies[context.Setup.Self.Id];
-        var staying = partners.Where(static peer => (peer.Notice ?? peer.TableNotice)!.OffersVote)
+        var staying = partners.Where(static peer => (peer.Announcement ?? peer.TableAnnouncement)!.OffersVote)
             .Select(peer => copies.GetValueOrDefault(peer.Id)).Where(static copy => copy?.IsLeaving != true).ToList();
         return own.Position == Position.None || staying.Count == 0 || staying.Exists(copy => copy?.Rank.CompareTo(own.Rank) >= 0);
     }

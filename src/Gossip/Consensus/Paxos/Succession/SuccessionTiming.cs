@@ -1,7 +1,7 @@
 namespace Gossip.Paxos;
 
 /// <summary>
-/// The timing of a succession, in which a new register (the successor) replaces one that has lost its majority for good. The delays do not prove the loss.
+/// The timing of a succession, in which a new register (the successor) replaces one that has lost its majority permanently. The delays do not prove the loss.
 /// They leave time for messages that would disprove it.
 /// </summary>
 internal sealed record SuccessionTiming

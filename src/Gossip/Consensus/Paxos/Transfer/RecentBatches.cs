@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Gossip.Paxos;
 
 /// <summary>
-/// The batches that a node has lately proposed or applied, by the positions that they lead to. Unlike a <see cref="History"/>, they form a tree, and so outlast
-/// a change of the coordinator. Pure (no I/O or clocks).
+/// The batches that a node has lately proposed or applied, by the positions that they lead to. Unlike a <see cref="BatchHistory"/>, they form a tree, and so
+/// outlast a change of the coordinator. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class RecentBatches
 {

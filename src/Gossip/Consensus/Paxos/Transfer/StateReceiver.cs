@@ -125,7 +125,7 @@ internal sealed class StateReceiver(PaxosContext context, Func<IEnumerable<(Posi
         Fetched.Add(download.Target, state, now + _timing.Retention);
         var ready = _waiting.FindAll(held => held.Position == download.Target);
         _waiting.RemoveAll(held => held.Position == download.Target || held.Position == download.Requested || ready.Exists(later => later.Supersedes(held)));
-        return ready.ConvertAll(held => (held.From, WholeValue.WithState(held.Message, state)));
+        return ready.ConvertAll(held => (held.From, FullValueAccessor.WithState(held.Message, state)));
     }
 
     /// <summary>Drops the sender's messages, as the network might have. The protocol repeats what it still needs.</summary>

@@ -3,11 +3,11 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>
-/// Moves large states between nodes, beneath the messages of the agreement. A message leaves with a <see cref="StatePlaceholder"/>. The receiver holds it back
+/// Moves large states between nodes, beneath the messages of Paxos. A message leaves with a <see cref="StatePlaceholder"/>. The receiver holds it back
 /// until it has the state of that position: one that it already has, or one that it fetches from the sender in chunks. Pure (no I/O or clocks).
 /// </summary>
 /// <remarks>
-/// A position identifies its state, so the agreement sees the original message, only later or never. Paxos allows both, and its rounds go on meanwhile. The
+/// A position identifies its state, so Paxos sees the original message, only later or never. Paxos allows both, and its rounds go on meanwhile. The
 /// sender sends only the difference from a state that both have, so a voter that is still behind after one transfer catches up with a shorter one.
 /// </remarks>
 internal sealed class StateTransfer
@@ -49,14 +49,14 @@ internal sealed class StateTransfer
             _votes.OnVote(now, vote);
         }
 
-        if (WholeValue.In(message) is not { State: StatePlaceholder } value)
+        if (FullValueAccessor.In(message) is not { State: StatePlaceholder } value)
         {
             return message;
         }
 
         if ((Find(value.Position) ?? _senders.GetValueOrDefault(from.Id)?.FindOffer(value.Position)) is { } state)
         {
-            return WholeValue.WithState(message, state);
+            return FullValueAccessor.WithState(message, state);
         }
 
         if (WithoutOutdatedValue(message, value) is T reply)
@@ -77,7 +77,7 @@ internal sealed class StateTransfer
             return false;
         }
 
-        _context.Outbox.Replies.Add(new GatedReply(from, chunk with { From = _context.Setup.Acceptor, Tag = request.Tag }, null, null));
+        _context.Outbox.Replies.Add(new DurableReply(from, chunk with { From = _context.Setup.Acceptor, Tag = request.Tag }, null, null));
         return chunk.Target != Position.None;
     }
 
@@ -112,8 +112,8 @@ internal sealed class StateTransfer
 
         return message switch
         {
-            Promise promise => WholeValue.WithLaterValue(promise, _context.Acceptor),
-            Report report when report.Accepted < _context.Acceptor.AcceptedBallot => report with { Delta = null },
+            Promise promise => FullValueAccessor.WithLaterValue(promise, _context.Acceptor),
+            QueryReply report when report.Accepted < _context.Acceptor.AcceptedBallot => report with { Delta = null },
             _ => null,
         };
     }
@@ -148,7 +148,7 @@ internal sealed class StateTransfer
     private T Offer<T>(Instant now, NodeId to, T message)
         where T : class
     {
-        if (WholeValue.In(message) is not { State.IsLarge: true } value)
+        if (FullValueAccessor.In(message) is not { State.IsLarge: true } value)
         {
             return message;
         }
@@ -165,7 +165,7 @@ internal sealed class StateTransfer
         }
 
         sender.Offer(now, value);
-        return WholeValue.WithState(message, StatePlaceholder.Instance);
+        return FullValueAccessor.WithState(message, StatePlaceholder.Instance);
     }
 
     private IRegisterState? Find(Position position) => GetOwnStates().FirstOrDefault(own => own.Position == position).State;

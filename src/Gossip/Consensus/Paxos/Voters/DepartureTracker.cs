@@ -13,12 +13,14 @@ internal sealed class DepartureTracker(VoterTiming timing, IEnumerable<NodeId> l
 
     private readonly Dictionary<NodeId, Instant> _removedUntil = [];
 
-    /// <summary>The other nodes that may vote, now or after a failure. They are remembered, because a node that restarts has no notice for a moment.</summary>
+    /// <summary>
+    /// The other nodes that may vote, now or after a failure. They are remembered, because a node that restarts has no announcement for a moment.
+    /// </summary>
     private readonly HashSet<NodeId> _eligible = [];
 
     public static bool HasDeparted(PaxosPeer peer)
     {
-        var hasWithdrawn = peer.Notice is { OffersVote: false, HasFailed: false };
+        var hasWithdrawn = peer.Announcement is { OffersVote: false, HasFailed: false };
         var hasProvablyEnded = MayHaveEnded(peer) && peer.IsRefusing;
         return peer.Presence == PeerPresence.Left || hasWithdrawn || hasProvablyEnded;
     }
@@ -46,7 +48,7 @@ internal sealed class DepartureTracker(VoterTiming timing, IEnumerable<NodeId> l
         }
 
         _leftEarlier.RemoveWhere(peers.ContainsKey);
-        _eligible.UnionWith(peers.Values.Where(static peer => peer.Notice is { IsObserver: false }).Select(static peer => peer.Id));
+        _eligible.UnionWith(peers.Values.Where(static peer => peer.Announcement is { IsObserver: false }).Select(static peer => peer.Id));
         _eligible.RemoveWhere(node => !peers.ContainsKey(node));
         if (!voters.Values.Contains(VoterState.Departed) && !_eligible.Any(node => HasDeparted(peers[node])))
         {
@@ -69,5 +71,5 @@ internal sealed class DepartureTracker(VoterTiming timing, IEnumerable<NodeId> l
         return remaining.Count;
     }
 
-    private static bool MayHaveEnded(PaxosPeer peer) => peer is { Presence: PeerPresence.Dead, Notice.IsDurable: false };
+    private static bool MayHaveEnded(PaxosPeer peer) => peer is { Presence: PeerPresence.Dead, Announcement.IsDurable: false };
 }

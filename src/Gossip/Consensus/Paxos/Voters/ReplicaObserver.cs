@@ -21,9 +21,9 @@ internal sealed class ReplicaObserver
     {
         foreach (var peer in peers.Values)
         {
-            if (peer is { IsPresent: true, Notice: { IsDurable: true } notice })
+            if (peer is { IsPresent: true, Announcement: { IsDurable: true } announcement })
             {
-                var current = new ReplicaObservation(notice.ReplicaId, notice.OpenCount, notice.Generation);
+                var current = new ReplicaObservation(announcement.ReplicaId, announcement.OpenCount, announcement.Generation);
                 _seen[peer.Id] = _seen.TryGetValue(peer.Id, out var before) ? before.Merge(current) : current;
             }
         }
@@ -50,7 +50,7 @@ internal sealed class ReplicaObserver
     {
         return setup.IsDurable ? peers.FirstOrDefault(IsWitness) : null;
 
-        bool IsWitness(PaxosPeer peer) => peer is { IsPresent: true, Notice: { } notice } && notice.ReplicaObservations.Any(ProvesOutdated);
+        bool IsWitness(PaxosPeer peer) => peer is { IsPresent: true, Announcement: { } announcement } && announcement.ReplicaObservations.Any(ProvesOutdated);
 
         bool ProvesOutdated(ReplicaObservation seen) => seen.ProvesOutdated(setup.Acceptor.ReplicaId, setup.OpenCount, setup.Self.Generation);
     }

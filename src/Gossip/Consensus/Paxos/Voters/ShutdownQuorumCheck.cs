@@ -32,7 +32,7 @@ internal sealed class ShutdownQuorumCheck(VoterTiming timing)
     /// <summary>Handles a reply. The reply says whether the acceptor is also leaving.</summary>
     public void OnReply(Instant now, AcceptorReply reply)
     {
-        if (reply is not Report report || report.Tag != _tag)
+        if (reply is not QueryReply report || report.Tag != _tag)
         {
             return;
         }

@@ -59,5 +59,6 @@ internal sealed class StalledReconfiguration(PaxosContext context, EpochFollower
         }
     }
 
-    private bool HasPresentVoter(Configuration voters) => voters.Acceptors.Any(voter => voter == context.Setup.Acceptor || context.NoticeOf(voter) is not null);
+    private bool HasPresentVoter(Configuration voters) =>
+        voters.Acceptors.Any(voter => voter == context.Setup.Acceptor || context.AnnouncementOf(voter) is not null);
 }

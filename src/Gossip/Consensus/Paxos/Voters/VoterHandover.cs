@@ -111,7 +111,7 @@ internal sealed class VoterHandover(PaxosContext context, ReplicaRescue rescue)
     {
         var voters = context.Configuration!;
         var others = voters.Acceptors.Where(voter => voter != context.Setup.Acceptor && context.IsPeerPresent(voter.Node)).ToList();
-        if (others.Exists(voter => context.Peers[voter.Node].Notice is null))
+        if (others.Exists(voter => context.Peers[voter.Node].Announcement is null))
         {
             _quorumCheck.OnOpening(now);
         }
@@ -135,7 +135,7 @@ internal sealed class VoterHandover(PaxosContext context, ReplicaRescue rescue)
             return false;
         }
 
-        var staying = context.Peers.Values.Where(peer => MayBeCandidate(now, peer) && peer.Notice is not { IsStopping: true }).ToList();
+        var staying = context.Peers.Values.Where(peer => MayBeCandidate(now, peer) && peer.Announcement is not { IsStopping: true }).ToList();
         var hasSpare = voters.Acceptors.Length > minimum || staying.Exists(peer => !voters.HasVoterOn(peer.Id));
         return !hasSpare || staying.Count <= minimum / 2;
     }
@@ -163,8 +163,8 @@ internal sealed class VoterHandover(PaxosContext context, ReplicaRescue rescue)
     private bool MayBeCandidate(Instant now, PaxosPeer peer) => peer switch
     {
         { IsPresent: false } => false,
-        { Notice.IsDurable: false } when context.Setup.IsDurable => false,
-        { Notice: { } notice } => notice.OffersVote && !_quorumCheck.IsLeaving(new AcceptorId(peer.Id, notice.ReplicaId)),
+        { Announcement.IsDurable: false } when context.Setup.IsDurable => false,
+        { Announcement: { } announcement } => announcement.OffersVote && !_quorumCheck.IsLeaving(new AcceptorId(peer.Id, announcement.ReplicaId)),
         _ => now < _shutdownDeadline,
     };
 }

@@ -10,10 +10,10 @@ namespace Gossip.Paxos;
 [WireMessage]
 internal readonly partial record struct VoterLag([Field(1)] AcceptorId Voter, [Field(2)] long Changes, [Field(3)] TimeSpan Time)
 {
-    /// <summary>Finds what any of some notices says about a voter.</summary>
-    public static VoterLag? Find(AcceptorId voter, Guid register, IEnumerable<PaxosAnnouncement?> notices) => notices
-        .Where(notice => notice?.HistoryId.Incarnation == register)
-        .SelectMany(static notice => notice!.Lags)
+    /// <summary>Finds what any of some announcements says about a voter.</summary>
+    public static VoterLag? Find(AcceptorId voter, Guid register, IEnumerable<PaxosAnnouncement?> announcements) => announcements
+        .Where(announcement => announcement?.HistoryId.Incarnation == register)
+        .SelectMany(static announcement => announcement!.Lags)
         .Where(lag => lag.Voter == voter)
         .Select(static lag => (VoterLag?)lag)
         .MaxBy(static lag => lag?.Time);

@@ -9,7 +9,7 @@ internal sealed class VoterManager(PaxosContext context, VoterMonitor monitor, R
 
     public VoterHandover Handover { get; } = new(context, rescue);
 
-    public Standby Standby { get; } = new(context);
+    public StandbyReplica Standby { get; } = new(context);
 
     public ReplicaObserver Replicas { get; } = new();
 
@@ -19,7 +19,7 @@ internal sealed class VoterManager(PaxosContext context, VoterMonitor monitor, R
     public bool NeedsPeriodicCheck => IsMonitoring || (Handover.HasBegun && !Handover.MayStop);
 
     /// <summary>Whether another voter has withdrawn its offer to vote, for example because it is about to stop.</summary>
-    private bool HasVoterToReplace => context.Configuration?.Acceptors.Any(voter => context.NoticeOf(voter) is { OffersVote: false }) == true;
+    private bool HasVoterToReplace => context.Configuration?.Acceptors.Any(voter => context.AnnouncementOf(voter) is { OffersVote: false }) == true;
 
     public void OnPeers(Instant now)
     {
@@ -54,6 +54,6 @@ internal sealed class VoterManager(PaxosContext context, VoterMonitor monitor, R
 
         context.Report(PaxosEventKind.StoreSuperseded, $"{witness}");
         return "another copy of this node's data directory has been used since. Move this node's directory away, and restart the node with an empty one. "
-            + DataLoss.OfDirectory;
+            + DataLossWarning.OfDirectory;
     }
 }

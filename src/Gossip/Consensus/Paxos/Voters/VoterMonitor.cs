@@ -55,19 +55,19 @@ internal sealed class VoterMonitor(PaxosContext context)
     {
         foreach (var peer in view)
         {
-            if (peer is not { IsPresent: true, Notice: { } notice })
+            if (peer is not { IsPresent: true, Announcement: { } announcement })
             {
                 continue;
             }
 
-            var acceptor = new AcceptorId(peer.Id, notice.ReplicaId);
+            var acceptor = new AcceptorId(peer.Id, announcement.ReplicaId);
             var before = context.Peers.GetValueOrDefault(peer.Id);
-            if (before is not { IsPresent: true, Notice: not null })
+            if (before is not { IsPresent: true, Announcement: not null })
             {
                 context.Proposer.Responses.OnReply(acceptor);
             }
 
-            if (before?.Notice is not { } earlier || earlier.ReplicaId != notice.ReplicaId || earlier.OpenCount != notice.OpenCount)
+            if (before?.Announcement is not { } earlier || earlier.ReplicaId != announcement.ReplicaId || earlier.OpenCount != announcement.OpenCount)
             {
                 context.Selection.OnStorageOpened(acceptor);
             }
@@ -78,9 +78,9 @@ internal sealed class VoterMonitor(PaxosContext context)
     public void PruneResponses() => context.Proposer.Responses.RetainWhere(acceptor =>
         context.Proposer.Configuration?.Contains(acceptor) == true
         || context.Configuration?.Contains(acceptor) == true
-        || context.Peers.GetValueOrDefault(acceptor.Node)?.Notice?.ReplicaId == acceptor.ReplicaId);
+        || context.Peers.GetValueOrDefault(acceptor.Node)?.Announcement?.ReplicaId == acceptor.ReplicaId);
 
-    public void CheckVoters(Instant now, Configuration configuration, PaxosAnnouncement ownNotice)
+    public void CheckVoters(Instant now, Configuration configuration, PaxosAnnouncement ownAnnouncement)
     {
         foreach (var voter in configuration.Acceptors)
         {
@@ -91,7 +91,8 @@ internal sealed class VoterMonitor(PaxosContext context)
         }
 
         context.Proposer.CheckLags(now, voter => voter == context.Setup.Acceptor || QuorumLoss.Serves(voter, context.HistoryId, context.Peers));
-        var choice = context.Selection.Choose(now, configuration, ownNotice, context.Peers, context.FirstVote.PreferredVoters, context.Proposer.Responses);
+        var choice =
+            context.Selection.Choose(now, configuration, ownAnnouncement, context.Peers, context.FirstVote.PreferredVoters, context.Proposer.Responses);
         if (choice is not { } voters)
         {
             context.Proposer.CancelReconfiguration();

@@ -4,8 +4,8 @@ using Gossip.Primitives;
 namespace Gossip.Paxos;
 
 /// <summary>
-/// Assesses the voters from their replies and from the notices that they announce by gossip, and chooses the next voters. Every voter runs this selection, but
-/// only the coordinator applies the result. Pure (no I/O or clocks).
+/// Assesses the voters from their replies and from the announcements that they announce by gossip, and chooses the next voters. Every voter runs this
+/// selection, but only the coordinator applies the result. Pure (no I/O or clocks).
 /// </summary>
 internal sealed class VoterSelection(PaxosSetup setup)
 {
@@ -54,13 +54,13 @@ internal sealed class VoterSelection(PaxosSetup setup)
     public ImmutableArray<AcceptorId>? Choose(
         Instant now,
         Configuration configuration,
-        PaxosAnnouncement ownNotice,
+        PaxosAnnouncement ownAnnouncement,
         IReadOnlyDictionary<NodeId, PaxosPeer> peers,
         BootstrapList? bootstrapNodes,
         AcceptorResponses responses)
     {
         var preferred = setup.PreferredVoters?.Invoke();
-        var candidates = FindCandidates(configuration, ownNotice, peers, bootstrapNodes, preferred);
+        var candidates = FindCandidates(configuration, ownAnnouncement, peers, bootstrapNodes, preferred);
         var answering = candidates.FindAll(candidate => !responses.IsSilent(candidate.Acceptor, now, setup.VoterTiming.SilenceTimeout));
         candidates.RemoveAll(candidate => configuration.Contains(candidate.Acceptor) && !answering.Contains(candidate));
         var hasSpare = answering.Exists(candidate => candidate.IsDurable && !configuration.HasVoterOn(candidate.Acceptor.Node));
@@ -87,13 +87,13 @@ internal sealed class VoterSelection(PaxosSetup setup)
         if (states.ContainsValue(VoterState.Departed))
         {
             // A voter that meant to stop with its vote would ignore the change, which would then never complete.
-            var stopping = configuration.Acceptors.Where(voter => NoticeOf(voter) is { IsStopping: true, IsDurable: true }).ToList();
+            var stopping = configuration.Acceptors.Where(voter => AnnouncementOf(voter) is { IsStopping: true, IsDurable: true }).ToList();
             stopping.ForEach(voter => states[voter] = VoterState.Departed);
             RemoveCandidates(candidate => stopping.Contains(candidate.Acceptor));
         }
 
         RemoveCandidates(FindSparesThatMustWait(configuration, states, peers));
-        var counted = onlyDisksVote ? peers.Where(static peer => peer.Value.Notice is not { IsDurable: false }).ToDictionary() : peers;
+        var counted = onlyDisksVote ? peers.Where(static peer => peer.Value.Announcement is not { IsDurable: false }).ToDictionary() : peers;
         var remaining = DepartureTracker.CountRemaining(now, states, counted, self);
         if (preferred?.Acceptors.Length is { } size and <= VoterPolicy.ThreeVoters && answering.Count(static candidate => candidate.IsPreferred) == size)
         {
@@ -116,7 +116,7 @@ internal sealed class VoterSelection(PaxosSetup setup)
 
         void RemoveCandidates(Predicate<VoterCandidate> unfit) => Array.ForEach([candidates, answering], list => list.RemoveAll(unfit));
 
-        PaxosAnnouncement? NoticeOf(AcceptorId voter) => voter == setup.Acceptor ? ownNotice : peers.GetValueOrDefault(voter.Node)?.Notice;
+        PaxosAnnouncement? AnnouncementOf(AcceptorId voter) => voter == setup.Acceptor ? ownAnnouncement : peers.GetValueOrDefault(voter.Node)?.Announcement;
     }
 
     private Predicate<VoterCandidate> FindSparesThatMustWait(
@@ -157,7 +157,9 @@ internal sealed class VoterSelection(PaxosSetup setup)
             return setup.IsDurable;
         }
 
-        return peers.GetValueOrDefault(voter.Node)?.Notice is { } notice && notice.ReplicaId == voter.ReplicaId ? notice.IsDurable : null;
+        return peers.GetValueOrDefault(voter.Node)?.Announcement is { } announcement && announcement.ReplicaId == voter.ReplicaId
+            ? announcement.IsDurable
+            : null;
     }
 
     /// <summary>Whether a minimum applies to a departed voter, which must be able to return and vote.</summary>
@@ -168,37 +170,38 @@ internal sealed class VoterSelection(PaxosSetup setup)
             return false;
         }
 
-        return voter.Node == setup.Acceptor.Node || peers.GetValueOrDefault(voter.Node)?.Notice is null or { IsDurable: true, IsObserver: false };
+        return voter.Node == setup.Acceptor.Node || peers.GetValueOrDefault(voter.Node)?.Announcement is null or { IsDurable: true, IsObserver: false };
     }
 
     private List<VoterCandidate> FindCandidates(
         Configuration configuration,
-        PaxosAnnouncement ownNotice,
+        PaxosAnnouncement ownAnnouncement,
         IReadOnlyDictionary<NodeId, PaxosPeer> peers,
         BootstrapList? bootstrapNodes,
         Configuration? preferred)
     {
         var candidates = peers.Values
-            .Where(peer => peer is { IsPresent: true, Notice.OffersVote: true })
-            .Where(peer => peer.Notice!.HistoryId.IsNone || peer.Notice.HistoryId.Incarnation == ownNotice.HistoryId.Incarnation)
-            .Where(peer => IsEligible(peer.Id, peer.Notice!))
-            .Select(peer => CreateCandidate(peer.Id, peer.Notice!) with { Endpoint = peer.Address })
+            .Where(peer => peer is { IsPresent: true, Announcement.OffersVote: true })
+            .Where(peer => peer.Announcement!.HistoryId.IsNone || peer.Announcement.HistoryId.Incarnation == ownAnnouncement.HistoryId.Incarnation)
+            .Where(peer => IsEligible(peer.Id, peer.Announcement!))
+            .Select(peer => CreateCandidate(peer.Id, peer.Announcement!) with { Endpoint = peer.Address })
             .ToList();
-        if (OffersVote && IsEligible(setup.Acceptor.Node, ownNotice))
+        if (OffersVote && IsEligible(setup.Acceptor.Node, ownAnnouncement))
         {
-            candidates.Add(CreateCandidate(setup.Acceptor.Node, ownNotice) with { Endpoint = setup.Address });
+            candidates.Add(CreateCandidate(setup.Acceptor.Node, ownAnnouncement) with { Endpoint = setup.Address });
         }
 
         return candidates;
 
         // A stopping node ignores the request to become a voter. The change would wait for it, while the stopping voters run out of time.
-        bool IsEligible(NodeId node, PaxosAnnouncement notice) => !notice.IsStopping || configuration.Contains(new AcceptorId(node, notice.ReplicaId));
+        bool IsEligible(NodeId node, PaxosAnnouncement announcement) =>
+            !announcement.IsStopping || configuration.Contains(new AcceptorId(node, announcement.ReplicaId));
 
-        VoterCandidate CreateCandidate(NodeId node, PaxosAnnouncement notice) => new(
-            new AcceptorId(node, notice.ReplicaId),
-            notice.Zone,
-            notice.BootstrapList == bootstrapNodes?.Id && notice.BootstrapIndex >= 0,
-            notice.IsDurable,
+        VoterCandidate CreateCandidate(NodeId node, PaxosAnnouncement announcement) => new(
+            new AcceptorId(node, announcement.ReplicaId),
+            announcement.Zone,
+            announcement.BootstrapList == bootstrapNodes?.Id && announcement.BootstrapIndex >= 0,
+            announcement.IsDurable,
             preferred?.HasVoterOn(node) == true);
     }
 
@@ -206,13 +209,13 @@ internal sealed class VoterSelection(PaxosSetup setup)
     {
         var isOwnNode = voter.Node == setup.Acceptor.Node;
         var peer = peers.GetValueOrDefault(voter.Node);
-        var isLost = isOwnNode ? voter != setup.Acceptor : peer?.Notice is { } notice && notice.ReplicaId != voter.ReplicaId;
+        var isLost = isOwnNode ? voter != setup.Acceptor : peer?.Announcement is { } announcement && announcement.ReplicaId != voter.ReplicaId;
         if (isLost)
         {
             _health.SetLost(voter);
         }
 
-        var offersVote = isOwnNode ? OffersVote : peer is { IsPresent: true, Notice.OffersVote: true };
+        var offersVote = isOwnNode ? OffersVote : peer is { IsPresent: true, Announcement.OffersVote: true };
         if (offersVote && !isLost && !isSilent)
         {
             _health.SetServing(voter);
@@ -225,7 +228,7 @@ internal sealed class VoterSelection(PaxosSetup setup)
         {
             _health.SetMissing(voter, now, TimeSpan.Zero, HasWithdrawn);
         }
-        else if (hasSpare && peer is { Presence: PeerPresence.Left, Notice.IsDurable: true })
+        else if (hasSpare && peer is { Presence: PeerPresence.Left, Announcement.IsDurable: true })
         {
             _health.SetMissing(voter, now, TimeSpan.Zero, hasDeparted: false); // the spare node replaces it at once, and the number of voters stays
         }
@@ -244,7 +247,7 @@ internal sealed class VoterSelection(PaxosSetup setup)
     /// </summary>
     private TimeSpan GetTimeout(PaxosPeer? peer) => peer switch
     {
-        null or { Notice: null } or { IsPresent: false, Notice.IsDurable: true } => setup.VoterTiming.DurableTimeout,
+        null or { Announcement: null } or { IsPresent: false, Announcement.IsDurable: true } => setup.VoterTiming.DurableTimeout,
         { Presence: PeerPresence.Dead } => setup.VoterTiming.VolatileTimeout,
         _ => TimeSpan.Zero,
     };

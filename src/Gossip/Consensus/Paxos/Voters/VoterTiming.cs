@@ -24,12 +24,12 @@ internal sealed record VoterTiming
     /// </summary>
     public TimeSpan RemovalTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The interval at which a <see cref="Standby"/> asks for changes. The rest of a second remains for the answer and a disk flush.</summary>
+    /// <summary>The interval at which a <see cref="StandbyReplica"/> asks for changes. The rest of a second remains for the answer and a disk flush.</summary>
     public TimeSpan StandbyPeriod { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Replaces <see cref="StandbyPeriod"/> while the register changes. The voter then still has the changes in its <see cref="History"/>, and need not send
-    /// the whole value.
+    /// Replaces <see cref="StandbyPeriod"/> while the register changes. The voter then still has the changes in its <see cref="BatchHistory"/>, and need not
+    /// send the whole value.
     /// </summary>
     public TimeSpan BusyStandbyPeriod { get; init; } = TimeSpan.FromMilliseconds(100);
 

@@ -37,7 +37,7 @@ internal sealed partial class TableState : IRegisterState
     public ReadOnlyMemory<byte> Unknown { get; init; }
 
     /// <summary>The keys of the rows that the latest commits changed. They are not part of the agreed value.</summary>
-    public RecentKeys RecentKeys { get => field ??= RecentKeys.CreateEmpty(Version.Stamp); private init; }
+    public ChangedKeyList RecentKeys { get => field ??= ChangedKeyList.CreateEmpty(Version.Stamp); private init; }
 
     /// <summary>Counts the size of the rows while they are decoded. A repeated key makes the size too large, so that the table is refused.</summary>
     [Field(4)]

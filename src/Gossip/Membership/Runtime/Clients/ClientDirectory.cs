@@ -25,7 +25,7 @@ internal sealed class ClientDirectory(INodeContext node) : INodeService, IAsyncD
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NodeId, Entry> _entries = [];
-    private readonly Feed<ImmutableSortedDictionary<NodeId, ConnectedClient>> _feed = new(ImmutableSortedDictionary<NodeId, ConnectedClient>.Empty);
+    private readonly ObservableValue<ImmutableSortedDictionary<NodeId, ConnectedClient>> _feed = new(ImmutableSortedDictionary<NodeId, ConnectedClient>.Empty);
     private ITimer? _timer; // runs only while there are clients
     private bool _isClosed;
 

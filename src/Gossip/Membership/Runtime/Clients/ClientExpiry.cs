@@ -3,7 +3,7 @@ using Gossip.Primitives;
 namespace Gossip.Runtime;
 
 /// <summary>Decides when to forget a client without a connection, or a former member that the view has dropped. Thread-safe.</summary>
-internal sealed class ClientExpiry(IClientLinks links, Feed<ClusterView> views, TimeProvider time, Action<IReadOnlySet<NodeInstance>> forget)
+internal sealed class ClientExpiry(IClientLinks links, ObservableValue<ClusterView> views, TimeProvider time, Action<IReadOnlySet<NodeInstance>> forget)
     : INodeService, IAsyncDisposable
 {
     /// <summary>How long the state of an absent node is kept. A node that returns later is unlikely to still wait for an answer.</summary>

@@ -7,7 +7,7 @@ namespace Gossip.Runtime;
 /// Makes a client check each of its connections to members. A member cannot dial a client, so only the client can replace a connection that a NAT router or
 /// firewall has dropped.
 /// </summary>
-internal sealed class ConnectionChecks(ITransport transport, Feed<ClusterView> views, TimeProvider time) : INodeService, IAsyncDisposable
+internal sealed class ConnectionChecks(ITransport transport, ObservableValue<ClusterView> views, TimeProvider time) : INodeService, IAsyncDisposable
 {
     /// <summary>Short enough to find and replace a dropped connection within 5 s, the default timeout of a message without Orleans.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);

@@ -22,7 +22,7 @@ internal sealed class RuntimeReport(PendingJoins joins, NodeIdentity identity, i
 
     public MemberLog Members { get; } = new(logger);
 
-    public BlockedUdp Udp { get; } = new(logger);
+    public BlockedUdpLogger Udp { get; } = new(logger);
 
     public void OnReplaced(SilentPeer peer) => GossipLog.ConnectionReplaced(logger, peer.Endpoint.ToString(), KeepAlive.IdleSeconds);
 

@@ -18,12 +18,12 @@ internal sealed class HookEntry : IDisposable
     private readonly HookFeed _feed;
     private readonly ILogger _logger;
     private readonly Func<NodeEvent, CancellationToken, ValueTask> _hook;
-    private readonly Feed<ClusterView>? _views; // null unless the hook wants member changes
+    private readonly ObservableValue<ClusterView>? _views; // null unless the hook wants member changes
     private readonly Lock _viewGate = new();
     private ClusterView? _forwardedView; // the latest view whose changes are queued
     private long _bytes;
 
-    public HookEntry(HookFeed feed, Feed<ClusterView> views, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
+    public HookEntry(HookFeed feed, ObservableValue<ClusterView> views, Type eventType, Func<NodeEvent, CancellationToken, ValueTask> hook, ILogger logger)
     {
         _feed = feed;
         EventType = eventType;
@@ -117,7 +117,7 @@ internal sealed class HookEntry : IDisposable
         }
     }
 
-    private async Task WatchAsync(Feed<ClusterView> views)
+    private async Task WatchAsync(ObservableValue<ClusterView> views)
     {
         try
         {

@@ -7,7 +7,7 @@ namespace Gossip.Runtime;
 /// <summary>
 /// Distributes a node's events to its hooks (users' event callbacks). Before creating an event, callers can cheaply check whether any hook wants it.
 /// </summary>
-internal sealed class HookFeed(Feed<ClusterView> views, ILogger logger) : INodeHooks
+internal sealed class HookFeed(ObservableValue<ClusterView> views, ILogger logger) : INodeHooks
 {
     private readonly Lock _gate = new();
     private ImmutableArray<HookEntry> _entries = [];

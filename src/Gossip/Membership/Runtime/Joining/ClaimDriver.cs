@@ -73,7 +73,7 @@ internal sealed class ClaimDriver(
 
         void Decide(GossipEngine engine, Moment now)
         {
-            var round = new SeedRound(waited, isRefused, awaitsSeeds, IsAccepted: engine.Table.Count > 1, HasMembers: engine.Table.PresentCount > 1);
+            var round = new SeedJoinResults(waited, isRefused, awaitsSeeds, IsAccepted: engine.Table.Count > 1, HasMembers: engine.Table.PresentCount > 1);
             decision = (claim.OnSeedsTried(round), $"{claim.Winner?.Endpoint}");
         }
     }

@@ -8,7 +8,7 @@ using Gossip.Transport;
 namespace Gossip.Runtime;
 
 /// <summary>
-/// Joins a cluster through addresses, and returns a result for each address. Names are resolved anew for each join, and the endpoints of a name are tried
+/// Joins a cluster through addresses, and returns a result for each address. Names are resolved again for each join, and the endpoints of a name are tried
 /// in quick succession.
 /// </summary>
 internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resolver, Func<NodeEndpoint> self, TimeProvider time)
@@ -18,7 +18,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
     /// <summary>Finds out whether the key or the cluster's name made the node at an endpoint refuse this one.</summary>
     public Func<NodeEndpoint, CancellationToken, Task<string>>? ExplainKeyMismatch { get; init; }
 
-    public SeedStatus Census { get; } = new();
+    public SeedStatus SeedStatus { get; } = new();
 
     /// <summary>The number of attempts by their outcome.</summary>
     public IEnumerable<(JoinFailure Outcome, long Count)> Outcomes =>
@@ -83,17 +83,17 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
         try
         {
             var endpoints = await resolver.ResolveAsync(GossipAddress.Parse(address), cancellationToken).ConfigureAwait(false);
-            Census.OnResolved(address, endpoints);
+            SeedStatus.OnResolved(address, endpoints);
             return endpoints;
         }
         catch (SeedUnresolvableException e) when (IsDenial(e.InnerException))
         {
-            Census.OnResolved(address, []);
+            SeedStatus.OnResolved(address, []);
             throw;
         }
         catch (SeedUnresolvableException)
         {
-            Census.OnLookupUnanswered(address);
+            SeedStatus.OnLookupUnanswered(address);
             throw;
         }
     }
@@ -121,7 +121,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             var settled = await pending.RequestAsync(
                 endpoint, token => pump.CallAsync((engine, now) => engine.Join(now, endpoint, token), cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
-            Census.OnJoinEnded(endpoint, isVacant: settled.Status is JoinStatus.Vacant or JoinStatus.Self or JoinStatus.ClusterMismatch);
+            SeedStatus.OnJoinEnded(endpoint, isVacant: settled.Status is JoinStatus.Vacant or JoinStatus.Self or JoinStatus.ClusterMismatch);
             var reason = settled.Status == JoinStatus.KeyMismatch && ExplainKeyMismatch is { } explain
                 ? await explain(endpoint, cancellationToken).ConfigureAwait(false)
                 : settled.Reason;
@@ -166,7 +166,7 @@ internal sealed class Joiner(Pump pump, PendingJoins pending, SeedResolver resol
             JoinStatus.NotReady when reason is not null => (JoinFailure.NotReady, $"{reason}. This node retries."),
             JoinStatus.NotReady => (JoinFailure.NotReady,
                 "the node there has not joined its own cluster yet, so it cannot tell whether all members support this node's protocol. This node retries."),
-            JoinStatus.KeyMismatch => (JoinFailure.KeyMismatch, reason ?? ClusterInquiry.Unexplained),
+            JoinStatus.KeyMismatch => (JoinFailure.KeyMismatch, reason ?? KeyMismatchProbe.Unexplained),
             JoinStatus.TokenRefused => (JoinFailure.TokenRefused,
                 "the web server there refuses this node's bearer token. Give every node the same Web.Token. "
                 + "If a proxy requires its own token, exempt this path in the proxy."),

@@ -13,7 +13,7 @@ namespace Gossip.Runtime;
 /// One DNS name can resolve to several nodes, and nodes that start at the same time each join the first one that answers. This can create separate groups
 /// behind one name. Every endpoint of a name is therefore retried, or those groups would never merge.
 /// </remarks>
-internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSources sources, TimeProvider time, ILogger logger, TimeSpan maxDelay)
+internal sealed class SeedRetry(Joiner joiner, ObservableValue<ClusterView> views, SeedSources sources, TimeProvider time, ILogger logger, TimeSpan maxDelay)
 {
     public static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);
 
@@ -112,10 +112,10 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
     {
         var view = views.Current;
         var seeds = GetSeeds(includeGuessed: false).Concat(sources.Unanswered);
-        return joiner.Census.FindSilentHalf(seeds, view.Local.Endpoint, endpoint => IsAlive(view, endpoint));
+        return joiner.SeedStatus.FindSilentHalf(seeds, view.Local.Endpoint, endpoint => IsAlive(view, endpoint));
     }
 
-    /// <summary>Ends the pause before the next round of joins, and begins the backoff anew.</summary>
+    /// <summary>Ends the pause before the next round of joins, and begins the backoff again.</summary>
     public void Hurry() => _hurried.TrySetResult();
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -286,7 +286,7 @@ internal sealed class SeedRetry(Joiner joiner, Feed<ClusterView> views, SeedSour
             }
         }
 
-        joiner.Census.Retain(All);
+        joiner.SeedStatus.Retain(All);
         foreach (var (joinedEndpoint, _) in _nodesByEndpoint)
         {
             if (!resolved.Contains(joinedEndpoint))

@@ -5,7 +5,7 @@ namespace Gossip.Runtime;
 
 /// <summary>What the latest lookup of each seed, and the latest join at each of its endpoints, have shown. Thread-safe.</summary>
 /// <remarks>
-/// A node without stored data cannot tell its first start from a restart behind a partition. So the table and the cache begin anew only if most seeds have
+/// A node without stored data cannot tell its first start from a restart behind a partition. So the table and the cache start over only if most seeds have
 /// answered: as members, or by showing that no node of this cluster runs there.
 /// </remarks>
 internal sealed class SeedStatus

@@ -21,16 +21,16 @@ internal sealed class PumpTimer : IAsyncDisposable
     private readonly PumpClock _clock;
     private readonly bool _isRealTime;
     private readonly ITimer _timer;
-    private SharedInstant _deadline = new(Instant.Never);
-    private SharedInstant _armedDeadline = new(Instant.Never);
-    private SharedInstant _readerWakeTime = new(Instant.Never);
+    private AtomicInstant _deadline = new(Instant.Never);
+    private AtomicInstant _armedDeadline = new(Instant.Never);
+    private AtomicInstant _readerWakeTime = new(Instant.Never);
     private bool _hasReader;
     private bool _isReaderBusy;
 
     public PumpTimer(TimeProvider time, PumpClock clock, Action onFired)
     {
         _clock = clock;
-        _isRealTime = GuardedTime.IsSystem(time); // a socket wait always uses the system clock
+        _isRealTime = GuardedTimeProvider.IsSystem(time); // a socket wait always uses the system clock
         _timer = Scheduler.For(time).Time.CreateTimer(
             _ =>
             {

@@ -32,7 +32,7 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
     private ImmutableSortedDictionary<NodeId, GroupMember<TData>> _members = ImmutableSortedDictionary<NodeId, GroupMember<TData>>.Empty;
 
     internal NodeGroup(
-        Feed<ClusterView> views,
+        ObservableValue<ClusterView> views,
         Predicate<ClusterMember> belongs,
         Func<ClusterMember, TData> added,
         Action<ClusterMember, TData>? removed,
@@ -66,7 +66,7 @@ public sealed class NodeGroup<TData> : IAsyncDisposable
         await _watching.ConfigureAwait(false);
     }
 
-    private async Task WatchAsync(Feed<ClusterView> views)
+    private async Task WatchAsync(ObservableValue<ClusterView> views)
     {
         try
         {

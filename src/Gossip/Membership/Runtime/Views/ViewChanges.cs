@@ -8,14 +8,15 @@ internal static class ViewChanges
 {
     /// <summary>Waits until the node has started and its view satisfies a condition.</summary>
     /// <exception cref="GossipStateException">The node stopped first.</exception>
-    public static async Task<ClusterView> WaitForAsync(this Feed<ClusterView> views, Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
+    public static async Task<ClusterView> WaitForAsync(
+        this ObservableValue<ClusterView> views, Func<ClusterView, bool> condition, CancellationToken cancellationToken) =>
         await views.ReadAsync(cancellationToken).FirstOrDefaultAsync(view => view != ClusterView.Empty && condition(view), cancellationToken)
             .ConfigureAwait(false)
         ?? throw new GossipStateException("Waiting for members", GossipNodeState.Stopped);
 
     /// <summary>Returns the changes between the views. Each member of the first view is reported as an addition.</summary>
     public static async IAsyncEnumerable<ClusterChange> ReadChangesAsync(
-        this Feed<ClusterView> views, [EnumeratorCancellation] CancellationToken cancellationToken)
+        this ObservableValue<ClusterView> views, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ClusterView? before = null;
         await foreach (var view in views.ReadAsync(cancellationToken).ConfigureAwait(false))

@@ -20,7 +20,7 @@ internal sealed class AntiEntropy(EngineContext context) : IEnginePart
     private readonly Func<Member, bool> _isPeer = member => member.Slot != MemberTable.LocalSlot;
     private readonly List<Member> _toSend = [];
 
-    /// <summary>On a client, the present members that its contact does not know, or knows as dead. <see cref="ClientContact"/> takes them out.</summary>
+    /// <summary>On a client, the present members that its contact does not know, or knows as dead. <see cref="ClientViewPoller"/> takes them out.</summary>
     public HashSet<NodeId> UnknownToContact { get; } = [];
 
     public Instant NextDeadline => _schedule.NextDeadline;

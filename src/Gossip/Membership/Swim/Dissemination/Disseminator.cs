@@ -172,7 +172,7 @@ internal sealed class Disseminator : IEnginePart
         if (_ringIsDue)
         {
             _ringIsDue = false;
-            var (before, after) = Ring.Neighbours(_context.Table);
+            var (before, after) = MemberRing.Neighbours(_context.Table);
             SendTo(before);
             SendTo(after == before ? null : after);
         }

@@ -13,7 +13,7 @@ internal sealed class ViewDigestSums
     private readonly List<Member> _changed = [];
     private readonly List<Member> _gone = [];
 
-    /// <summary>Notes that the hash of a member may have changed.</summary>
+    /// <summary>Records that the hash of a member may have changed.</summary>
     public void OnChange(Member member)
     {
         if (!member.Digest.IsOutdated)

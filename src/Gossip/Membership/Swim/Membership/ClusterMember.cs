@@ -22,8 +22,8 @@ public sealed record ClusterMember
         IsSuspectedByContact = 2,
         Refuses = 4,
         IsUnlisted = 8,
-        IsLifelineClosed = 16,
-        WasLifelineDirect = 32,
+        IsLivenessConnectionClosed = 16,
+        WasLivenessConnectionDirect = 32,
         AwaitsMetadata = 64,
         LacksMetadata = 128,
         IsUdpBlocked = 256,
@@ -74,19 +74,19 @@ public sealed record ClusterMember
     /// <summary>What this node concludes about the member's process. Unlike <see cref="State"/>, it tells an exit from a lack of response.</summary>
     /// <remarks>Verdicts can differ, because each node has its own evidence. A change of the verdict alone is no <see cref="ClusterChange"/>.</remarks>
     [JsonIgnore]
-    public MemberVerdict Verdict => Verdicts.Of(State, Refuses, IsUnlisted);
+    public MemberVerdict Verdict => MemberVerdictTracker.Of(State, Refuses, IsUnlisted);
 
     /// <summary>
     /// Whether this node has proof that the member has exited: it is not responding, and its host has closed a connection that stays open while it
     /// runs. Refusals and timeouts alone are no proof. Only Orleans silos keep these connections, so false says nothing about the member.
     /// </summary>
     [JsonIgnore]
-    public bool IsEndProven => Verdicts.IsEndProven(State, IsLifelineClosed);
+    public bool IsEndProven => MemberVerdictTracker.IsEndProven(State, IsLivenessConnectionClosed);
 
     /// <summary>Whether <see cref="IsEndProven"/> is true, and neither a proxy nor a firewall can have closed that connection.</summary>
     [JsonIgnore]
     [EditorBrowsable(EditorBrowsableState.Never)] // for Orleans' provider
-    public bool IsProofDirect => IsEndProven && WasLifelineDirect;
+    public bool IsProofDirect => IsEndProven && WasLivenessConnectionDirect;
 
     /// <summary>
     /// A counter that only the member itself increments, for example to refute a suspicion (SWIM §4.2). Within one generation, a state with a higher
@@ -143,10 +143,14 @@ public sealed record ClusterMember
 
     internal bool IsUnlisted { get => Has(Marks.IsUnlisted); init => _marks = With(Marks.IsUnlisted, value); }
 
-    internal bool IsLifelineClosed { get => Has(Marks.IsLifelineClosed); init => _marks = With(Marks.IsLifelineClosed, value); }
+    internal bool IsLivenessConnectionClosed { get => Has(Marks.IsLivenessConnectionClosed); init => _marks = With(Marks.IsLivenessConnectionClosed, value); }
 
-    /// <inheritdoc cref="Member.WasLifelineDirect"/>
-    internal bool WasLifelineDirect { get => Has(Marks.WasLifelineDirect); init => _marks = With(Marks.WasLifelineDirect, value); }
+    /// <inheritdoc cref="Member.WasLivenessConnectionDirect"/>
+    internal bool WasLivenessConnectionDirect
+    {
+        get => Has(Marks.WasLivenessConnectionDirect);
+        init => _marks = With(Marks.WasLivenessConnectionDirect, value);
+    }
 
     internal string? OwnName { get; init; }
 

@@ -70,17 +70,25 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
 
     public LivenessEvidence Signs { get => _observations?.Signs ?? default; set => (_observations ??= new()).Signs = value; }
 
-    /// <summary>Whether its host has refused a connection since this node last heard of it. See <see cref="Verdicts"/>.</summary>
+    /// <summary>Whether its host has refused a connection since this node last heard of it. See <see cref="MemberVerdictTracker"/>.</summary>
     public bool Refuses { get => _observations?.Refuses == true; set => (_observations ??= new()).Refuses = value; }
 
-    /// <summary>Whether the platform has taken it off its list. See <see cref="Verdicts"/>.</summary>
+    /// <summary>Whether the platform has taken it off its list. See <see cref="MemberVerdictTracker"/>.</summary>
     public bool IsUnlisted { get => _observations?.IsUnlisted == true; set => (_observations ??= new()).IsUnlisted = value; }
 
-    /// <summary>When its host closed this node's lifeline, unless it has been heard since. See <see cref="Verdicts"/>.</summary>
-    public Instant? LifelineClosedAt { get => _observations?.LifelineClosedAt; set => (_observations ??= new()).LifelineClosedAt = value; }
+    /// <summary>When its host closed this node's liveness connection, unless it has been heard since. See <see cref="MemberVerdictTracker"/>.</summary>
+    public Instant? LivenessConnectionClosedAt
+    {
+        get => _observations?.LivenessConnectionClosedAt;
+        set => (_observations ??= new()).LivenessConnectionClosedAt = value;
+    }
 
-    /// <summary>Whether that lifeline is known to have passed no proxy.</summary>
-    public bool WasLifelineDirect { get => _observations?.WasLifelineDirect == true; set => (_observations ??= new()).WasLifelineDirect = value; }
+    /// <summary>Whether that liveness connection is known to have passed no proxy.</summary>
+    public bool WasLivenessConnectionDirect
+    {
+        get => _observations?.WasLivenessConnectionDirect == true;
+        set => (_observations ??= new()).WasLivenessConnectionDirect = value;
+    }
 
     /// <inheritdoc cref="ClusterMember.SilentSince"/>
     public DateTimeOffset? SilentSince
@@ -239,8 +247,8 @@ internal sealed class Member(int slot, NodeInstance instance, MetadataLimits met
 
         public bool IsUnlisted { get; set; }
 
-        public Instant? LifelineClosedAt { get; set; }
+        public Instant? LivenessConnectionClosedAt { get; set; }
 
-        public bool WasLifelineDirect { get; set; }
+        public bool WasLivenessConnectionDirect { get; set; }
     }
 }

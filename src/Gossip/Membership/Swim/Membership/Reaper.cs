@@ -5,7 +5,7 @@ namespace Gossip.Swim;
 /// <summary>
 /// Removes dead and left members when their retention period ends. Also removes expired tombstones, the records of tags and metadata that this node deleted.
 /// </summary>
-internal sealed class Reaper(EngineContext context, FormerMembers former) : IEnginePart
+internal sealed class Reaper(EngineContext context, RemovedMemberAddresses former) : IEnginePart
 {
     private Instant _next = Instant.Never;
 

@@ -24,7 +24,7 @@ internal sealed class DnsClient(Func<DnsSettings> settings, TimeProvider time, u
         List<SrvRecord> ordered;
         lock (_gate)
         {
-            ordered = [.. ServiceOrder.Sort(offered, static record => (record.Priority, record.Weight), _random.Next)];
+            ordered = [.. SrvRecordOrder.Sort(offered, static record => (record.Priority, record.Weight), _random.Next)];
         }
 
         return ordered.Count > 0

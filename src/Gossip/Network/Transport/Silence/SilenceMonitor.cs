@@ -20,8 +20,8 @@ internal sealed class SilenceMonitor(StreamConnection connection, ConnectionTabl
     private readonly Lock _gate = new(); // never held while calling the table or the sink
     private volatile Silence? _silence;
     private ITimer? _timer;
-    private SharedInstant _receivedAt;
-    private SharedInstant _doubtedAt = new(Instant.LongAgo); // the peer's first trial since the last bytes arrived
+    private AtomicInstant _receivedAt;
+    private AtomicInstant _doubtedAt = new(Instant.LongAgo); // the peer's first trial since the last bytes arrived
     private bool _isStopped;
 
     /// <summary>Whether this node waits for bytes, and has received none for a while.</summary>
@@ -39,7 +39,7 @@ internal sealed class SilenceMonitor(StreamConnection connection, ConnectionTabl
 
     public void OnSending()
     {
-        if (_silence is null && connection is { IsEstablished: true, Use: ConnectionUse.Shared } && Quiet > AnswerTime)
+        if (_silence is null && connection is { IsEstablished: true, Use: ConnectionPurpose.Shared } && Quiet > AnswerTime)
         {
             Begin();
         }
@@ -157,9 +157,9 @@ internal sealed class SilenceMonitor(StreamConnection connection, ConnectionTabl
     {
         var trial = silence.Trial switch
         {
-            { HasReceivedFrame: true } => TrialState.Answered,
-            { IsOpen: true } => TrialState.Unanswered,
-            _ => TrialState.None,
+            { HasReceivedFrame: true } => SilenceProbeState.Answered,
+            { IsOpen: true } => SilenceProbeState.Unanswered,
+            _ => SilenceProbeState.None,
         };
         switch (silence.Rule.OnTick(trial))
         {

@@ -13,7 +13,7 @@ internal enum SilenceStep
     Close,
 }
 
-internal enum TrialState
+internal enum SilenceProbeState
 {
     /// <summary>No trial was dialled, or it has failed.</summary>
     None,
@@ -53,15 +53,15 @@ internal sealed class SilenceRule
         Replaced,
     }
 
-    public SilenceStep OnTick(TrialState trial)
+    public SilenceStep OnTick(SilenceProbeState trial)
     {
         _ticks++;
         var isDue = _ticks >= _dueAt;
         return (_state, trial) switch
         {
             (State.Unasked, _) => Enter(State.Asked, TicksForAnswer, SilenceStep.Ask),
-            (State.Asked, TrialState.None) when isDue => Enter(State.Asked, TicksBetweenTrials, SilenceStep.DialTrial),
-            (State.Asked, TrialState.Answered) => Enter(State.Overtaken, TicksForAnswer, SilenceStep.Wait),
+            (State.Asked, SilenceProbeState.None) when isDue => Enter(State.Asked, TicksBetweenTrials, SilenceStep.DialTrial),
+            (State.Asked, SilenceProbeState.Answered) => Enter(State.Overtaken, TicksForAnswer, SilenceStep.Wait),
 
             // TCP doubles its intervals, so after an outage it can stay silent for as long again.
             (State.Overtaken, _) when isDue => Enter(State.Replaced, TicksUntilClose + _ticks, SilenceStep.Replace),

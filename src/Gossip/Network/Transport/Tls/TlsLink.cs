@@ -4,7 +4,7 @@ using Gossip.Primitives;
 namespace Gossip.Transport;
 
 /// <summary>A link over TLS on a TCP socket.</summary>
-internal sealed class TlsLink(SslStream stream, WatchedSocket socket, NodeId peer) : IByteLink
+internal sealed class TlsLink(SslStream stream, EventLoopSocket socket, NodeId peer) : IByteLink
 {
     public NodeEndpoint RemoteEndpoint => socket.Remote;
 

@@ -34,7 +34,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
     /// <summary>The id of this node, which <see cref="TlsIdentityExchange"/> sends to the other side. Set it before the first connection.</summary>
     public NodeId Self { get; set; }
 
-    public ILinkOpening Dial(NodeEndpoint peer) => new SocketDial(peer, OpenDialledAsync);
+    public ILinkOpening Dial(NodeEndpoint peer) => new LazySocketLink(peer, OpenDialledAsync);
 
     public ILinkOpening Accept(Socket socket) => new AcceptedOpening(this, socket);
 
@@ -45,7 +45,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
         return stream;
     }
 
-    private async ValueTask<IByteLink> OpenAsync(WatchedSocket socket, bool isDialled, CancellationToken cancellationToken)
+    private async ValueTask<IByteLink> OpenAsync(EventLoopSocket socket, bool isDialled, CancellationToken cancellationToken)
     {
         var (stream, peer) = await HandshakeAsync(new TlsSocketStream(socket), socket.Remote, isDialled, cancellationToken).ConfigureAwait(false);
         return new TlsLink(stream, socket, peer);
@@ -109,7 +109,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
             },
             cancellationToken);
 
-    private async ValueTask<IByteLink> OpenDialledAsync(WatchedSocket socket, CancellationToken cancellationToken)
+    private async ValueTask<IByteLink> OpenDialledAsync(EventLoopSocket socket, CancellationToken cancellationToken)
     {
         try
         {
@@ -130,7 +130,7 @@ internal sealed class TlsLinks(TlsOptions options, ILogger logger)
             ValueTask<IByteLink> opening;
             try
             {
-                opening = links.OpenAsync(new WatchedSocket(socket), isDialled: false, cancellationToken);
+                opening = links.OpenAsync(new EventLoopSocket(socket), isDialled: false, cancellationToken);
             }
             finally
             {

@@ -1,7 +1,7 @@
 namespace Gossip.Transport;
 
 /// <summary>The socket stream that TLS runs on. It checks the first bytes received, so that a peer without TLS is recognised at once.</summary>
-internal sealed class TlsSocketStream(WatchedSocket socket) : SequentialStream
+internal sealed class TlsSocketStream(EventLoopSocket socket) : SequentialStream
 {
     private bool _hasStartedReading;
 

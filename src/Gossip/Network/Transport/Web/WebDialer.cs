@@ -13,7 +13,7 @@ internal sealed class WebDialer : IDisposable
     private readonly TimeProvider _time;
     private readonly HttpMessageInvoker _client;
 
-    public WebDialer(WebOptions options, TimeProvider time, WebHosts? hosts)
+    public WebDialer(WebOptions options, TimeProvider time, UrlHostResolver? hosts)
     {
         _token = options.Token;
         _time = time;
@@ -30,11 +30,11 @@ internal sealed class WebDialer : IDisposable
         _client = new HttpMessageInvoker(handler);
     }
 
-    public ILinkOpening Dial(NodeEndpoint peer) => new LinkDial(peer, OpenAsync);
+    public ILinkOpening Dial(NodeEndpoint peer) => new LazyLink(peer, OpenAsync);
 
     public void Dispose() => _client.Dispose();
 
-    private static async ValueTask<Stream> ConnectAsync(DnsEndPoint server, WebHosts? hosts, CancellationToken cancellationToken)
+    private static async ValueTask<Stream> ConnectAsync(DnsEndPoint server, UrlHostResolver? hosts, CancellationToken cancellationToken)
     {
         var lookup = hosts?.ResolveAsync(server.Host, cancellationToken) ?? Dns.GetHostAddressesAsync(server.Host, cancellationToken);
         var socket = await FailFastConnect.ConnectAsync(await lookup.ConfigureAwait(false), server.Port, cancellationToken).ConfigureAwait(false);

@@ -26,7 +26,8 @@ public sealed class NetworkTextTests
     [InlineData("2001:db8::1/128", "2001:db8::2", false)]
     public void Network_contains_only_its_own_addresses(string network, string address, bool expected) =>
         Assert.Equal(
-            expected, new NetworkGate([network], TimeProvider.System, NullLogger.Instance).SourceFilter!(NodeEndpoint.From(IPAddress.Parse(address), 7)));
+            expected,
+            new SourceAddressFilter([network], TimeProvider.System, NullLogger.Instance).SourceFilter!(NodeEndpoint.From(IPAddress.Parse(address), 7)));
 
     [Theory]
     [InlineData("")]

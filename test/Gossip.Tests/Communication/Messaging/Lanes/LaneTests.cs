@@ -160,7 +160,7 @@ public class LaneTests
     [Fact]
     public void Calls_are_found_beside_much_older_ones()
     {
-        var ring = new CallRing();
+        var ring = new PendingCallBuffer();
         PendingCall[] calls = [.. new ulong[] { 1, 2, 17, 33, 1000, 1001, 1_000_001 }.Select(number => new LaneRequest(peer: null!) { Number = number })];
         foreach (var call in calls)
         {

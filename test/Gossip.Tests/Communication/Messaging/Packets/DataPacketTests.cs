@@ -65,7 +65,7 @@ public class DataPacketTests
 
         Assert.True(AnswerFields.TryRead(packet.AsSpan(3, size - 3), out var read));
         Assert.Equal((300UL, 1000), (read.Address.Sequence, read.Count));
-        size = DataPacket.AppendAnswer(packet, MessageKind.Receipt, To, new Answer(SendOutcome.Handled), count: DeliveryWindows.Size + 1);
+        size = DataPacket.AppendAnswer(packet, MessageKind.Receipt, To, new Answer(SendOutcome.Handled), count: DuplicateDetector.Size + 1);
         Assert.False(AnswerFields.TryRead(packet.AsSpan(3, size - 3), out _)); // no node has so many in flight
     }
 

@@ -319,7 +319,7 @@ public sealed class MessageSenderTests
                     .SendAsync(Target.All, Type, MessagePayload.FromBytes(new byte[1]), new SendOptions { Timeout = TimeSpan.FromMinutes(1) }, Token)
                     .AsTask())
             .ToArray();
-        Assert.Equal(DeliveryWindows.Size, cluster.Network.Frames);
+        Assert.Equal(DuplicateDetector.Size, cluster.Network.Frames);
         var results = await cluster.Run(Task.WhenAll(sends));
         Assert.Equal(3000, handled);
         Assert.All(results, result => Assert.True(result.Succeeded));

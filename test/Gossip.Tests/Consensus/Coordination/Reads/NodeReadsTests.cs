@@ -11,7 +11,7 @@ public sealed class NodeReadsTests
     private const int Count = 20;
 
     private static readonly string[] Voters = ["a", "b", "c"];
-    private static readonly byte[] Value = new byte[ReadQuestion.PageBytes / 8];
+    private static readonly byte[] Value = new byte[StoreQuery.PageBytes / 8];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -44,13 +44,13 @@ public sealed class NodeReadsTests
         await cluster.RunAsync(Task.WhenAll(Enumerable.Range(10, Count).Select(i => reader.Store.SetAsync($"p/{i}", Value, Token))), Token);
 
         // A voter's own first page names a snapshot only if it races with a write. That of another node always does.
-        var first = await ReadAsync(reader, new ReadQuestion(ReadKind.Entries, "p/"));
+        var first = await ReadAsync(reader, new StoreQuery(ReadKind.Entries, "p/"));
         var second = await ReadAsync(voter, first.Next!);
 
         Assert.Equal(voter.Id, first.Next!.Source);
         Assert.Equal($"p/{10 + first.Entries.Length}", second.Entries[0].Key);
 
-        Task<ReadAnswer> ReadAsync(GossipNode node, ReadQuestion question) =>
+        Task<StoreQueryResult> ReadAsync(GossipNode node, StoreQuery question) =>
             cluster.RunAsync(node.Coordination.Host!.Reads.ReadAsync(question, Token).AsTask(), Token);
     }
 
@@ -76,7 +76,7 @@ public sealed class NodeReadsTests
         await cluster.AddAsync("d", cancellationToken: Token);
         await cluster.StopAsync("a");
         await WriteAndSeeAsync("d", "3");
-        Assert.Null(reader.Coordination.Host!.Agreement.Held);
+        Assert.Null(reader.Coordination.Host!.Register.Held);
 
         async Task WriteAndSeeAsync(string writer, string value)
         {
@@ -92,7 +92,7 @@ public sealed class NodeReadsTests
         await using var cluster = await MemoryNodes.StartAsync("a");
         var (writer, reader) = (cluster["a"].Store, await AddReaderAsync(cluster));
         await cluster.RunAsync(writer.SetAsync("busy", 0, Token), Token);
-        await using var answers = reader.Coordination.WatchAsync(static () => new ReadQuestion(ReadKind.Entries, "quiet"), Token).GetAsyncEnumerator(Token);
+        await using var answers = reader.Coordination.WatchAsync(static () => new StoreQuery(ReadKind.Entries, "quiet"), Token).GetAsyncEnumerator(Token);
         var (reads, began) = (0, cluster.Time.GetUtcNow());
         var watch = WatchAsync();
         await cluster.UntilAsync(() => Volatile.Read(ref reads) > 0, cancellationToken: Token);

@@ -46,7 +46,7 @@ public sealed class ReadCostTests
         Assert.Equal(("green", false), (changes.Current.Entry!.ReadText(), changes.Current.HasGap));
         Assert.InRange(Received(client) - before, 1, FewBytes);
         Assert.Equal(19, (await client.Store.ListAsync("", Token)).Count);
-        Assert.Null(client.Coordination.Host!.Agreement.Held);
+        Assert.Null(client.Coordination.Host!.Register.Held);
     }
 
     private static long Received(GossipNode node) => node.RuntimeOrNull!.Sockets.Counters.FrameBytesIn.Value;

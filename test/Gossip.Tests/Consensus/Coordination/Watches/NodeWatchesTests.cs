@@ -31,12 +31,12 @@ public sealed class NodeWatchesTests : IDisposable
         var reader = await AddReaderAsync(cluster);
         for (var i = 0; i < Many; i++)
         {
-            _ = CountReadsAsync(reader, new ReadQuestion(ReadKind.Entries, $"job/{i:D4}"));
+            _ = CountReadsAsync(reader, new StoreQuery(ReadKind.Entries, $"job/{i:D4}"));
         }
 
-        _ = CountReadsAsync(reader, new ReadQuestion(ReadKind.Entries, "job/000"));
-        _ = CountReadsAsync(reader, new ReadQuestion(ReadKind.Holder, "leader"));
-        _ = CountReadsAsync(reader, new ReadQuestion(ReadKind.Holder, "other leader"));
+        _ = CountReadsAsync(reader, new StoreQuery(ReadKind.Entries, "job/000"));
+        _ = CountReadsAsync(reader, new StoreQuery(ReadKind.Holder, "leader"));
+        _ = CountReadsAsync(reader, new StoreQuery(ReadKind.Holder, "other leader"));
         await cluster.UntilAsync(() => _reads.Distinct().Count() == Many + 3, cancellationToken: Token);
         await WriteAndRestAsync("first");
         await WriteAndRestAsync("second");
@@ -188,7 +188,7 @@ public sealed class NodeWatchesTests : IDisposable
         ConcurrentQueue<StoreChange> changes = [];
 
         cluster.Cut("reader");
-        var watch = reader.Coordination.WatchAsync(static () => new ReadQuestion(ReadKind.Entries), _end.Token).CountAsync(Token).AsTask();
+        var watch = reader.Coordination.WatchAsync(static () => new StoreQuery(ReadKind.Entries), _end.Token).CountAsync(Token).AsTask();
         _ = FollowAsync(reader, "config/", changes.Enqueue);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(45), Token);
         cluster.Heal();
@@ -201,7 +201,7 @@ public sealed class NodeWatchesTests : IDisposable
     private static Task<GossipNode> AddReaderAsync(GossipTestCluster cluster) =>
         cluster.AddAsync("reader", static options => options.Table!.Votes = false, Token);
 
-    private async Task CountReadsAsync(GossipNode node, ReadQuestion question)
+    private async Task CountReadsAsync(GossipNode node, StoreQuery question)
     {
         await foreach (var _ in node.Coordination.WatchAsync(() => question, _end.Token))
         {

@@ -52,7 +52,7 @@ public sealed class AcceptorTests
         var other = After(After(Opening, "y"), "z");
         Ask(accept);
 
-        var needs = Assert.IsType<NeedsBase>(Ask(new Accept(At(4, 1), At(5, 1), new ValueDelta(other.Position, [], null, other.Position))));
+        var needs = Assert.IsType<MissingBaseReply>(Ask(new Accept(At(4, 1), At(5, 1), new ValueDelta(other.Position, [], null, other.Position))));
         Assert.Equal(Acceptor.Value!.Position, needs.Held);
         Assert.Equal("x", PaxosCluster.Text(Acceptor.Value));
         Assert.IsType<Accepted>(Ask(new Accept(At(4, 1), At(5, 1), ValueDelta.Of(other))));
@@ -64,7 +64,8 @@ public sealed class AcceptorTests
     {
         var accept = Accept(At(2, 1), Opening, "x");
 
-        Assert.Equal(Position.None, Assert.IsType<NeedsBase>(Ask(accept with { Delta = accept.Delta with { After = After(Opening, "y").Position } })).Held);
+        Assert.Equal(
+            Position.None, Assert.IsType<MissingBaseReply>(Ask(accept with { Delta = accept.Delta with { After = After(Opening, "y").Position } })).Held);
     }
 
     [Fact]
@@ -72,7 +73,7 @@ public sealed class AcceptorTests
     {
         Ask(Accept(At(2, 1), Opening, "x"));
 
-        Assert.IsType<Installed>(Ask(new Install(Ballot.None, Opening)));
+        Assert.IsType<InstallReply>(Ask(new InstallRequest(Ballot.None, Opening)));
         Assert.Equal(("x", At(2, 1)), (PaxosCluster.Text(Acceptor.Value), Acceptor.AcceptedBallot));
         Assert.IsType<Rejected>(Ask(new Prepare(At(1, 1), Opening.Position)));
     }
@@ -89,14 +90,14 @@ public sealed class AcceptorTests
         })
         {
             Assert.Null(newcomer.Handle(request with { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var reply));
-            Assert.False(Assert.IsType<Absent>(reply).IsOtherReplica);
+            Assert.False(Assert.IsType<NoAcceptorReply>(reply).IsOtherReplica);
         }
 
-        newcomer.Handle(new Stage(Ballot.None, Opening) { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var staged);
-        Assert.Equal(Opening.Position, Assert.IsType<Staged>(staged).Position);
+        newcomer.Handle(new StageRequest(Ballot.None, Opening) { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var staged);
+        Assert.Equal(Opening.Position, Assert.IsType<StageReply>(staged).Position);
         Assert.Null(newcomer.Value);
         newcomer.Handle(new Query(Opening.Position, WantsDelta: true) { Register = Opening.GetRegisterId(default), To = newcomer.Self }, out var still);
-        Assert.IsType<Absent>(still);
+        Assert.IsType<NoAcceptorReply>(still);
     }
 
     [Fact]
@@ -106,20 +107,20 @@ public sealed class AcceptorTests
 
         other.Handle(new Prepare(At(1, 1), Opening.Position) { Register = Opening.GetRegisterId(default), To = Acceptor.Self }, out var reply);
 
-        Assert.True(Assert.IsType<Absent>(reply).IsOtherReplica);
+        Assert.True(Assert.IsType<NoAcceptorReply>(reply).IsOtherReplica);
     }
 
     [Fact]
     public void Acceptor_outside_the_next_epoch_redirects_requests_to_it()
     {
         var opening = Sealed(Opening, 1, 2, 3).OpenNextEpoch();
-        Ask(new Install(Ballot.None, opening), opening.GetRegisterId(default));
+        Ask(new InstallRequest(Ballot.None, opening), opening.GetRegisterId(default));
 
-        var moved = Assert.IsType<Moved>(Ask(new Prepare(At(9, 1), Opening.Position)));
+        var moved = Assert.IsType<EpochEndedReply>(Ask(new Prepare(At(9, 1), Opening.Position)));
         Assert.Equal((opening.GetRegisterId(default), opening.Configuration), (moved.Register, moved.Configuration));
         Assert.False(Acceptor.IsVoter);
-        Assert.IsType<Absent>(Ask(new Prepare(At(9, 1), opening.Position), opening.GetRegisterId(default)));
-        Assert.IsType<Moved>(Ask(new Install(Ballot.None, Opening)));
+        Assert.IsType<NoAcceptorReply>(Ask(new Prepare(At(9, 1), opening.Position), opening.GetRegisterId(default)));
+        Assert.IsType<EpochEndedReply>(Ask(new InstallRequest(Ballot.None, Opening)));
         Assert.Equal(opening.Position, Acceptor.Value!.Position);
     }
 
@@ -135,7 +136,7 @@ public sealed class AcceptorTests
             State = Notes.None,
         };
 
-        Assert.IsType<Absent>(Ask(new Install(Ballot.None, foreign), foreign.GetRegisterId(default)));
+        Assert.IsType<NoAcceptorReply>(Ask(new InstallRequest(Ballot.None, foreign), foreign.GetRegisterId(default)));
         Assert.Equal(Opening.Position, Acceptor.Value!.Position);
     }
 

@@ -82,10 +82,10 @@ public sealed class BootstrapByNumberTests
     [Fact]
     public void Notice_carries_the_expected_numbers()
     {
-        var notice = Peer(0, Expected(5)).Notice!;
+        var announcement = Peer(0, Expected(5)).Announcement!;
 
-        Assert.Equal(notice, PaxosAnnouncement.Read(notice.Encode()));
-        Assert.Equal(5, notice.Expect);
+        Assert.Equal(announcement, PaxosAnnouncement.Read(announcement.Encode()));
+        Assert.Equal(5, announcement.Expect);
     }
 
     private static PaxosPeer[] Peers(BootstrapPlan plan, params int[] nodes) => [.. nodes.Select(node => Peer(node, plan))];

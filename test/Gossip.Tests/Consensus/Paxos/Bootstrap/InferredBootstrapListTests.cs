@@ -75,10 +75,10 @@ public sealed class InferredBootstrapListTests
     [Fact]
     public void Notice_identifies_the_inferred_bootstrap_list()
     {
-        var notice = Peer(0, 1, 2).Notice!;
+        var announcement = Peer(0, 1, 2).Announcement!;
 
-        Assert.NotEqual(Guid.Empty, notice.InferredBootstrapList);
-        Assert.Equal(notice, PaxosAnnouncement.Read(notice.Encode()));
+        Assert.NotEqual(Guid.Empty, announcement.InferredBootstrapList);
+        Assert.Equal(announcement, PaxosAnnouncement.Read(announcement.Encode()));
     }
 
     private static BootstrapPlan Naming(int node, int[] others) => new(BootstrapMode.Inferred, [.. others.Append(node).Select(Endpoint)]);

@@ -74,8 +74,8 @@ public sealed class SingleBootstrapNodeTests
         Assert.Equal(1, engine.Configuration?.Epoch);
     }
 
-    private static PaxosPeer Peer(PaxosAnnouncement notice) =>
-        new(PaxosCluster.Id(2).Node, NodeEndpoint.From(IPAddress.Loopback, 2), PeerPresence.Present, notice);
+    private static PaxosPeer Peer(PaxosAnnouncement announcement) =>
+        new(PaxosCluster.Id(2).Node, NodeEndpoint.From(IPAddress.Loopback, 2), PeerPresence.Present, announcement);
 
     private PaxosEngine Start(bool isDurable, params string[] seeds)
     {

@@ -184,7 +184,7 @@ public sealed class ClientReadsTests
         Hear(Take());
         var (to, proposal) = TakeProposal();
         var answer = Propose(proposal);
-        _client.OnAnswer(_now, to, answer with { Verdict = isDecided ? Verdict.Decided : Verdict.Stale, Delta = null });
+        _client.OnAnswer(_now, to, answer with { Status = isDecided ? ProposalStatus.Decided : ProposalStatus.Stale, Delta = null });
         Assert.Empty(Results());
 
         Hear(Take());
@@ -268,7 +268,7 @@ public sealed class ClientReadsTests
     public void Read_of_a_sealed_epoch_completes_when_a_proposer_opens_the_next()
     {
         Write("a");
-        _cluster.Loses = request => request is Install;
+        _cluster.Loses = request => request is InstallRequest;
         _writer.TryReconfigure(Instant.Zero, _cluster.Ids[1..]);
         _cluster.Run();
         _client.Read(_now, new Ticket(1), Deadline);
@@ -320,7 +320,7 @@ public sealed class ClientReadsTests
     private static string Name(ClientResult result) =>
         $"{result.Ticket}={(result.Status == ClientStatus.Done ? PaxosCluster.Text(result.Value) : result.Status)}";
 
-    private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, PaxosCluster.Change(10, ++_written, text)).Verdict);
+    private void Write(string text) => Assert.Equal(ProposalStatus.Decided, _cluster.Insist(_writer, PaxosCluster.Change(10, ++_written, text)).Status);
 
     /// <summary>Each acceptor holds what another proposer wanted, and nothing was chosen.</summary>
     private void Disagree()
@@ -341,7 +341,7 @@ public sealed class ClientReadsTests
     {
         var settled = _cluster.Insist(_writer, proposal.Change);
         Assert.NotNull(settled.Value);
-        return new ProposalAnswer(proposal.Change.Id, settled.Verdict, settled.Result, default, _writer.DeltaSince(proposal.Known, settled.Value));
+        return new ProposalAnswer(proposal.Change.Id, settled.Status, settled.Result, default, _writer.DeltaSince(proposal.Known, settled.Value));
     }
 
     private AcceptorReply Reply(AcceptorRequest request)

@@ -113,7 +113,7 @@ public sealed class QuestionsTests
         node.Engine.Change(node.Now, ticket: new Ticket(1), new byte[1], node.Now + (Deadline - Instant.Zero));
         var (to, proposal) = Assert.Single(node.Outbox.Proposals);
 
-        node.Engine.OnAnswer(node.Now, to, new ProposalAnswer(proposal.Change.Id, Verdict.Decided) { Height = 77 });
+        node.Engine.OnAnswer(node.Now, to, new ProposalAnswer(proposal.Change.Id, ProposalStatus.Decided) { Height = 77 });
 
         Assert.Equal((Position.None, 77), (node.Testimony().Position, node.Testimony().Height));
     }
@@ -125,7 +125,7 @@ public sealed class QuestionsTests
         return client;
     }
 
-    private void Write(string text) => Assert.Equal(Verdict.Decided, _cluster.Insist(_writer, PaxosCluster.Change(10, ++_written, text)).Verdict);
+    private void Write(string text) => Assert.Equal(ProposalStatus.Decided, _cluster.Insist(_writer, PaxosCluster.Change(10, ++_written, text)).Status);
 
     private void Read(long ticket, Instant? deadline = null) => _client.Read(Instant.Zero, new Ticket(ticket), deadline ?? Deadline, new Text($"{ticket}"));
 
@@ -136,10 +136,10 @@ public sealed class QuestionsTests
         return queries;
     }
 
-    private Report Reply(Query query)
+    private QueryReply Reply(Query query)
     {
         _cluster[_cluster.Ids.IndexOf(query.To)].Handle(query, out var reply);
-        return (Report)reply;
+        return (QueryReply)reply;
     }
 
     private void Hear(IEnumerable<Query> queries, int answers = ReadQueries.MaxCount)
@@ -151,7 +151,7 @@ public sealed class QuestionsTests
                 Instant.Zero,
                 findings is null
                     ? Reply(query)
-                    : Reply(query) with { Delta = null, Findings = findings with { Answers = [.. findings.Answers.Take(answers)] } });
+                    : Reply(query) with { Delta = null, QueryResults = findings with { Answers = [.. findings.Answers.Take(answers)] } });
             _client.TrimKnown(isStandby: false);
         }
     }

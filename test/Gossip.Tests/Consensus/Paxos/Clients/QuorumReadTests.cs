@@ -51,7 +51,7 @@ public sealed class QuorumReadTests
     {
         var proposer = _cluster.Proposer(10);
         _cluster.Submit(proposer, PaxosCluster.Change(10, 1, "a"));
-        _cluster.Loses = request => request is Install;
+        _cluster.Loses = request => request is InstallRequest;
         proposer.TryReconfigure(Instant.Zero, _cluster.Ids[..1]);
         _cluster.Run();
 

@@ -26,12 +26,12 @@ public sealed class RegisterClientTests
         var sent = Change(7);
 
         Assert.Equal((A, false, "7"), (sent.To, sent.Proposal.TakeOver, Encoding.ASCII.GetString(sent.Proposal.Change.Body.Span)));
-        Answer(A, sent, Verdict.Decided, "yes");
+        Answer(A, sent, ProposalStatus.Decided, "yes");
         var result = Assert.Single(_outbox.Results);
         Assert.Equal((new Ticket(7), ClientStatus.Done, "yes"), (result.Ticket, result.Status, Encoding.ASCII.GetString(result.Result.Span)));
         Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
 
-        Answer(A, sent, Verdict.Decided, "no");
+        Answer(A, sent, ProposalStatus.Decided, "no");
         Assert.Single(_outbox.Results);
     }
 
@@ -46,10 +46,10 @@ public sealed class RegisterClientTests
         Assert.Empty(_outbox.Proposals);
 
         _client.Change(_now, new Ticket(1004), "urgent"u8.ToArray(), Deadline, isUrgent: true);
-        Answer(A, TakeOne(), Verdict.Decided);
+        Answer(A, TakeOne(), ProposalStatus.Decided);
         _now += TimeSpan.FromTicks(1);
         _client.OnTick(_now);
-        Answer(A, sent[0], Verdict.Decided);
+        Answer(A, sent[0], ProposalStatus.Decided);
         Assert.Equal("first"u8, TakeOne().Proposal.Change.Body.Span);
 
         _client.Stop();
@@ -78,18 +78,18 @@ public sealed class RegisterClientTests
         _client.Change(_now, new Ticket(1), new byte[50_000], Deadline);
         var large = TakeOne();
         var held = Change(2);
-        Answer(A, large, Verdict.Decided);
+        Answer(A, large, ProposalStatus.Decided);
         var behind = Change(3);
-        Answer(A, held, Verdict.Decided);
-        Answer(A, behind, Verdict.Decided);
+        Answer(A, held, ProposalStatus.Decided);
+        Answer(A, behind, ProposalStatus.Decided);
 
         Assert.True(behind.Proposal.KeepsOrder);
         Assert.False(Change(4).Proposal.KeepsOrder);
     }
 
     [Theory]
-    [InlineData(SlowLinks.MaxBypassedBytes, 3)]
-    [InlineData(SlowLinks.MaxBypassedBytesForShortLease, 1)]
+    [InlineData(SlowLinkLimits.MaxBypassedBytes, 3)]
+    [InlineData(SlowLinkLimits.MaxBypassedBytesForShortLease, 1)]
     public void Burst_of_small_changes_leaves_room_on_the_bypass(int limit, int expected)
     {
         _client = new RegisterClient(Self, Timing with { MaxBypassedBytes = limit }, new SeededRandom(5), _outbox);
@@ -110,7 +110,7 @@ public sealed class RegisterClientTests
         for (var ticket = 2; ticket < 2 * Sessions.MaxOutstanding; ticket++)
         {
             _client.Change(_now, new Ticket(ticket), "x"u8.ToArray(), Deadline);
-            Take().ToList().ForEach(sent => Answer(A, sent, Verdict.Decided));
+            Take().ToList().ForEach(sent => Answer(A, sent, ProposalStatus.Decided));
         }
 
         _client.Change(_now, new Ticket(9999), "urgent"u8.ToArray(), Deadline, isUrgent: true);
@@ -122,10 +122,10 @@ public sealed class RegisterClientTests
     public void Next_change_goes_to_the_proposer_that_decided_the_last()
     {
         Follow();
-        Answer(A, Change(1), Verdict.NotLeader, leader: C);
+        Answer(A, Change(1), ProposalStatus.NotLeader, leader: C);
         var hop = TakeOne();
         Assert.Equal((C, false), (hop.To, hop.Proposal.TakeOver));
-        Answer(C, hop, Verdict.Decided);
+        Answer(C, hop, ProposalStatus.Decided);
 
         Assert.Equal(C, Change(2).To);
     }
@@ -139,7 +139,7 @@ public sealed class RegisterClientTests
         var hops = 0;
         for (; sent.Proposal is not null; hops++)
         {
-            Answer(sent.To, sent, Verdict.NotLeader, leader: sent.To == A ? B : A);
+            Answer(sent.To, sent, ProposalStatus.NotLeader, leader: sent.To == A ? B : A);
             sent = Take().SingleOrDefault();
         }
 
@@ -153,12 +153,12 @@ public sealed class RegisterClientTests
     public void Proposer_that_names_no_other_leader_is_skipped_after_a_pause()
     {
         Follow();
-        Answer(A, Change(1), Verdict.NotLeader, leader: A);
+        Answer(A, Change(1), ProposalStatus.NotLeader, leader: A);
         Assert.Empty(Take());
         var sent = TickOne();
         Assert.Equal((B, true), (sent.To, sent.Proposal.TakeOver));
 
-        Answer(B, sent, Verdict.NoRegister);
+        Answer(B, sent, ProposalStatus.NoRegister);
         Assert.Equal(C, TickOne().To);
     }
 
@@ -168,11 +168,11 @@ public sealed class RegisterClientTests
         Follow();
         var sent = Change(1);
         var second = TickOne();
-        Answer(A, sent, Verdict.NotLeader, leader: C);
-        Answer(A, sent, Verdict.Busy);
+        Answer(A, sent, ProposalStatus.NotLeader, leader: C);
+        Answer(A, sent, ProposalStatus.Busy);
         Assert.Empty(Take());
 
-        Answer(A, sent, Verdict.Decided, "yes");
+        Answer(A, sent, ProposalStatus.Decided, "yes");
         Assert.Equal(B, second.To);
         Assert.Equal(ClientStatus.Done, Assert.Single(_outbox.Results).Status);
     }
@@ -226,7 +226,7 @@ public sealed class RegisterClientTests
         var sent = Change(1);
         Assert.InRange(_client.NextDeadline - Instant.Zero, Timing.Timeout, Timing.Timeout * 1.5);
 
-        Answer(A, sent, Verdict.Decided);
+        Answer(A, sent, ProposalStatus.Decided);
         Change(2);
         Assert.True(_client.NextDeadline >= Instant.Zero + Timing.TakeoverTimeout);
     }
@@ -286,7 +286,7 @@ public sealed class RegisterClientTests
         var slow = Change(1);
         var other = Change(2);
         _now += TimeSpan.FromTicks(1);
-        Answer(A, other, Verdict.Decided);
+        Answer(A, other, ProposalStatus.Decided);
 
         var again = TickOne();
         Assert.Equal((A, false, slow.Proposal.Change.Id), (again.To, again.Proposal.TakeOver, again.Proposal.Change.Id));
@@ -348,7 +348,7 @@ public sealed class RegisterClientTests
     {
         Follow();
         var sent = Change(1);
-        Answer(A, sent, Verdict.Busy);
+        Answer(A, sent, ProposalStatus.Busy);
         Assert.Empty(Take());
         Assert.InRange(_client.NextDeadline - _now, Timing.BusyDelay, 2 * Timing.BusyDelay);
         var again = TickOne();
@@ -360,7 +360,7 @@ public sealed class RegisterClientTests
     public void Change_refused_as_busy_until_its_deadline_reports_WasBusy()
     {
         Follow();
-        Answer(A, Change(1), Verdict.Busy);
+        Answer(A, Change(1), ProposalStatus.Busy);
         _client.OnTick(Deadline);
         var result = Assert.Single(_outbox.Results);
         Assert.Equal((ClientStatus.Unknown, true), (result.Status, result.WasBusy));
@@ -370,7 +370,7 @@ public sealed class RegisterClientTests
     public void Change_with_a_forgotten_result_ends_as_Unknown_at_once()
     {
         Follow();
-        Answer(A, Change(1), Verdict.Stale);
+        Answer(A, Change(1), ProposalStatus.Stale);
 
         Assert.Equal(ClientStatus.Unknown, Assert.Single(_outbox.Results).Status);
         Assert.Equal((0, Instant.Never), (_client.WaitingCount, _client.NextDeadline));
@@ -383,9 +383,9 @@ public sealed class RegisterClientTests
         var (first, second, third) = (Change(1), Change(2), Change(3));
         Assert.Equal([1, 1, 1], new[] { first, second, third }.Select(sent => (int)sent.Proposal.Change.FirstOutstanding));
 
-        Answer(A, second, Verdict.Decided);
+        Answer(A, second, ProposalStatus.Decided);
         Assert.Equal(1UL, Change(4).Proposal.Change.FirstOutstanding);
-        Answer(A, first, Verdict.Decided);
+        Answer(A, first, ProposalStatus.Decided);
         Assert.Equal(3UL, Change(5).Proposal.Change.FirstOutstanding);
 
         _now = _client.NextDeadline;
@@ -462,7 +462,7 @@ public sealed class RegisterClientTests
         return TakeOne();
     }
 
-    private void Answer(NodeId from, (NodeId To, Proposal Proposal) sent, Verdict verdict, string result = "", NodeId leader = default) =>
+    private void Answer(NodeId from, (NodeId To, Proposal Proposal) sent, ProposalStatus verdict, string result = "", NodeId leader = default) =>
         _client.OnAnswer(_now, from, new ProposalAnswer(sent.Proposal.Change.Id, verdict, Encoding.ASCII.GetBytes(result), new NodeInstance(leader, 1)));
 
     private (NodeId To, Proposal Proposal) TickOne()

@@ -84,17 +84,17 @@ public sealed class PaxosFormatTests
         var id = new ChangeId(PaxosCluster.Life(3), 4);
         foreach (var answer in new ProposalAnswer[]
         {
-            new(id, Verdict.Decided, "result"u8.ToArray()),
-            new(id, Verdict.Decided, Delta: ValueDelta.Of(Value), Ballot: new Ballot(3, PaxosCluster.Life(2, 9))),
-            new(id, Verdict.NotLeader, Leader: PaxosCluster.Life(5, 6)),
-            new(id, Verdict.NoRegister),
+            new(id, ProposalStatus.Decided, "result"u8.ToArray()),
+            new(id, ProposalStatus.Decided, Delta: ValueDelta.Of(Value), Ballot: new Ballot(3, PaxosCluster.Life(2, 9))),
+            new(id, ProposalStatus.NotLeader, Leader: PaxosCluster.Life(5, 6)),
+            new(id, ProposalStatus.NoRegister),
         })
         {
             var bytes = ProposalFormat.Encode(answer);
             Assert.True(Proposals.TryRead(bytes, out ProposalAnswer read));
             Assert.Equal(
-                (id, answer.Verdict, answer.Leader, answer.Delta?.After, answer.Ballot),
-                (read.Id, read.Verdict, read.Leader, read.Delta?.After, read.Ballot));
+                (id, answer.Status, answer.Leader, answer.Delta?.After, answer.Ballot),
+                (read.Id, read.Status, read.Leader, read.Delta?.After, read.Ballot));
             Assert.Equal(bytes, ProposalFormat.Encode(read));
             Fuzz(bytes, damaged => Proposals.TryRead(damaged, out ProposalAnswer _));
         }
@@ -225,8 +225,8 @@ public sealed class PaxosFormatTests
                 new Accept(ballot, ballot with { Round = 4 }, new ValueDelta(Value.Position, [ABatch()], null, Value.Position)),
                 new Accept(ballot, ballot, ValueDelta.Of(Value)),
                 new Query(Value.Position, WantsDelta: true),
-                new Stage(ballot, Value),
-                new Install(ballot, Value.OpenNextEpoch()),
+                new StageRequest(ballot, Value),
+                new InstallRequest(ballot, Value.OpenNextEpoch()),
                 new RegisterCopyRequest(WantsValue: true),
                 new RemoveVoter(PaxosCluster.Id(3)),
             }.Select(request => request with { Register = Value.GetRegisterId(default), To = PaxosCluster.Id(2), Tag = ulong.MaxValue }),
@@ -243,14 +243,14 @@ public sealed class PaxosFormatTests
                 new Promise(ballot, Ballot.None, ValueDelta.Of(Value)),
                 new Accepted(ballot),
                 new Rejected(ballot, ballot with { Round = 9 }),
-                new NeedsBase(ballot, Position.None),
-                new Report(ballot, Value.Position, null),
-                new Report(ballot, Value.Position, ValueDelta.Of(Value)),
-                new Moved(Value.GetRegisterId(default), Value.NextConfiguration!),
-                new Absent(PaxosCluster.Id(4), Value.GetRegisterId(default), Value.Configuration),
-                new Absent(PaxosCluster.Id(4), default, null),
-                new Staged(Value.Position),
-                new Gossip.Paxos.Installed(Value.GetRegisterId(default)),
+                new MissingBaseReply(ballot, Position.None),
+                new QueryReply(ballot, Value.Position, null),
+                new QueryReply(ballot, Value.Position, ValueDelta.Of(Value)),
+                new EpochEndedReply(Value.GetRegisterId(default), Value.NextConfiguration!),
+                new NoAcceptorReply(PaxosCluster.Id(4), Value.GetRegisterId(default), Value.Configuration),
+                new NoAcceptorReply(PaxosCluster.Id(4), default, null),
+                new StageReply(Value.Position),
+                new Gossip.Paxos.InstallReply(Value.GetRegisterId(default)),
                 new RegisterCopy(Value.GetRegisterId(default), ballot, Value.Position, Height: 1 << 21, TimeSpan.FromSeconds(7), Value.Configuration, Value),
                 new RegisterCopy(default, Ballot.None, Position.None, Height: 0, TimeSpan.Zero, null, null),
             }.Select(reply => reply with { From = PaxosCluster.Id(2), Tag = 1 }),

@@ -12,9 +12,9 @@ public sealed class ResendFilterTests
     {
         ["prepare"] = (new Prepare(default, Position.None), new Promise(default, default, ValueDelta.Of(Value))),
         ["accept"] = (new Accept(default, default, ValueDelta.Of(Value)), new Accepted(default)),
-        ["stage"] = (new Stage(default, Value), new Staged(Value.Position)),
-        ["install"] = (new Install(default, Value), new Installed(default)),
-        ["read"] = (new Query(Position.None, WantsDelta: true), new Report(default, Value.Position, null)),
+        ["stage"] = (new StageRequest(default, Value), new StageReply(Value.Position)),
+        ["install"] = (new InstallRequest(default, Value), new InstallReply(default)),
+        ["read"] = (new Query(Position.None, WantsDelta: true), new QueryReply(default, Value.Position, null)),
         ["page"] = (new Inquiry(default), new InquiryReply(default)),
         ["chunk"] = (new FetchChunk(Value.Position, [], 0), new StateChunk(Value.Position, default, 0, default, EndsPiece: true)),
         ["copy"] = (new RegisterCopyRequest(WantsValue: true), new RegisterCopy(default, default, default, 0, default, null, Value)),
@@ -84,10 +84,10 @@ public sealed class ResendFilterTests
     private static RegisterValue CreateLargeValue()
     {
         var opening = new PaxosCluster(acceptors: 3, seats: 3).Opening;
-        return opening.WithState(opening.State.Apply([.. Enumerable.Repeat((byte)'a', 2 * SlowLinks.SmallBytes)], out _));
+        return opening.WithState(opening.State.Apply([.. Enumerable.Repeat((byte)'a', 2 * SlowLinkLimits.SmallBytes)], out _));
     }
 
-    private void Answer(AcceptorRequest fence) => _filter.OnReply(Peer, new Report(default, default, null) { Tag = fence.Tag });
+    private void Answer(AcceptorRequest fence) => _filter.OnReply(Peer, new QueryReply(default, default, null) { Tag = fence.Tag });
 
     private AcceptorRequest Send(AcceptorRequest request)
     {

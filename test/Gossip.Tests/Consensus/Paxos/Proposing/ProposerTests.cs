@@ -13,7 +13,7 @@ public sealed class ProposerTests
     {
         var proposer = _cluster.Proposer(10);
 
-        Assert.Equal(Verdict.Decided, Submit(proposer, 1, "a").Verdict);
+        Assert.Equal(ProposalStatus.Decided, Submit(proposer, 1, "a").Status);
         _cluster.Sent.Clear();
         var second = Submit(proposer, 2, "b");
 
@@ -101,11 +101,11 @@ public sealed class ProposerTests
 
         second.OnUnreachable(_cluster.Now, _cluster.Ids[0].Node);
         _cluster.Run();
-        Assert.DoesNotContain(_cluster.Settled, settled => settled.Verdict == Verdict.NotLeader); // the third may yet agree
+        Assert.DoesNotContain(_cluster.Settled, settled => settled.Status == ProposalStatus.NotLeader); // the third may yet agree
         second.OnUnreachable(_cluster.Now, _cluster.Ids[2].Node);
         _cluster.Run();
 
-        Assert.Equal(Verdict.NotLeader, _cluster.Settled[^1].Verdict);
+        Assert.Equal(ProposalStatus.NotLeader, _cluster.Settled[^1].Status);
         Assert.Equal(Instant.Zero, _cluster.Now);
     }
 
@@ -117,8 +117,8 @@ public sealed class ProposerTests
 
         Assert.Equal("a b", PaxosCluster.Text(_cluster.Insist(second, PaxosCluster.Change(11, 1, "b")).Value));
         var late = Submit(first, 2, "c");
-        Assert.Equal((Verdict.NotLeader, PaxosCluster.Life(11)), (late.Verdict, late.Leader));
-        Assert.Equal(Verdict.NotLeader, _cluster.Submit(first, PaxosCluster.Change(10, 2, "c"), insist: false).Verdict);
+        Assert.Equal((ProposalStatus.NotLeader, PaxosCluster.Life(11)), (late.Status, late.Leader));
+        Assert.Equal(ProposalStatus.NotLeader, _cluster.Submit(first, PaxosCluster.Change(10, 2, "c"), insist: false).Status);
     }
 
     [Theory]
@@ -130,13 +130,13 @@ public sealed class ProposerTests
         var (first, second) = (_cluster.Proposer(10), _cluster.Proposer(11));
         Submit(first, 1, "a");
         _cluster.Insist(second, PaxosCluster.Change(11, 1, "b"));
-        Assert.Equal(Verdict.NotLeader, Submit(first, 2, "c").Verdict);
+        Assert.Equal(ProposalStatus.NotLeader, Submit(first, 2, "c").Status);
         _cluster.Pass(PaxosCluster.Timing.BackoffMax);
 
         first.OnRedirect(PaxosCluster.Life(from).Id, PaxosCluster.Life(to));
 
         var outcome = _cluster.Submit(first, PaxosCluster.Change(10, 2, "c"), insist: false);
-        Assert.Equal(isDecided ? Verdict.Decided : Verdict.NotLeader, outcome.Verdict);
+        Assert.Equal(isDecided ? ProposalStatus.Decided : ProposalStatus.NotLeader, outcome.Status);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class ProposerTests
 
         var again = _cluster.Insist(second, PaxosCluster.Change(10, 1, "a"));
 
-        Assert.Equal((Verdict.Decided, "a"), (again.Verdict, PaxosCluster.Text(again.Value)));
+        Assert.Equal((ProposalStatus.Decided, "a"), (again.Status, PaxosCluster.Text(again.Value)));
         Assert.Equal(answer, again.Result.ToArray());
     }
 
@@ -170,7 +170,7 @@ public sealed class ProposerTests
         var proposer = _cluster.Proposer(10);
         _cluster.Submit(proposer, PaxosCluster.Change(10, 5, "e", first: 5));
 
-        Assert.Equal(Verdict.Stale, Submit(proposer, 4, "d").Verdict);
+        Assert.Equal(ProposalStatus.Stale, Submit(proposer, 4, "d").Status);
         Assert.Equal("e", PaxosCluster.Text(proposer.Chosen));
     }
 
@@ -183,10 +183,10 @@ public sealed class ProposerTests
 
         _cluster.Pass(TimeSpan.FromSeconds(11));
 
-        Assert.Equal(Verdict.TimedOut, Assert.Single(_cluster.Settled).Verdict);
+        Assert.Equal(ProposalStatus.TimedOut, Assert.Single(_cluster.Settled).Status);
         Assert.Equal(0, proposer.WaitingCount);
         _cluster.Deaf.Clear();
-        Assert.Equal(Verdict.Decided, Submit(proposer, 2, "b").Verdict);
+        Assert.Equal(ProposalStatus.Decided, Submit(proposer, 2, "b").Status);
     }
 
     [Fact]
@@ -202,8 +202,8 @@ public sealed class ProposerTests
         Submit(first, 2, "c");
         _cluster.Pass(PaxosCluster.Timing.ResendInterval * 2);
 
-        Assert.Contains(_cluster.Settled, settled => settled.Verdict == Verdict.NotLeader);
-        Assert.Equal(Verdict.Decided, Submit(first, 2, "c").Verdict);
+        Assert.Contains(_cluster.Settled, settled => settled.Status == ProposalStatus.NotLeader);
+        Assert.Equal(ProposalStatus.Decided, Submit(first, 2, "c").Status);
     }
 
     [Fact]
@@ -233,12 +233,12 @@ public sealed class ProposerTests
         {
             foreach (var reply in new AcceptorReply[]
             {
-                new Installed(proposer.Register),
-                new NeedsBase(Ballot.None, Position.None),
+                new InstallReply(proposer.Register),
+                new MissingBaseReply(Ballot.None, Position.None),
                 new Accepted(Ballot.None),
-                new Staged(Position.None),
-                new Absent(PaxosCluster.Id(9), default, null),
-                new Moved(proposer.Register with { Epoch = 9 }, elsewhere),
+                new StageReply(Position.None),
+                new NoAcceptorReply(PaxosCluster.Id(9), default, null),
+                new EpochEndedReply(proposer.Register with { Epoch = 9 }, elsewhere),
             })
             {
                 proposer.OnReply(_cluster.Now, reply with { From = PaxosCluster.Id(9), Tag = tag });
@@ -247,7 +247,7 @@ public sealed class ProposerTests
 
         _cluster.Loses = _ => false;
         _cluster.Pass(PaxosCluster.Timing.ResendInterval);
-        Assert.Equal(Verdict.Decided, Assert.Single(_cluster.Settled).Verdict);
+        Assert.Equal(ProposalStatus.Decided, Assert.Single(_cluster.Settled).Status);
     }
 
     [Fact]

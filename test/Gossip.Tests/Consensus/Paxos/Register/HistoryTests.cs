@@ -12,7 +12,7 @@ public sealed class HistoryTests
     [Fact]
     public void History_keeps_only_as_many_batches_as_one_frame_can_hold()
     {
-        var history = new History();
+        var history = new BatchHistory();
         var cluster = new PaxosCluster(acceptors: 1, seats: 1);
         var value = cluster.Opening;
         List<RegisterValue> values = [value];
@@ -58,7 +58,7 @@ public sealed class HistoryTests
             Assert.True(taken < 64);
         }
 
-        Assert.Equal(Verdict.Busy, refused.Verdict);
+        Assert.Equal(ProposalStatus.Busy, refused.Status);
         Assert.InRange(taken, 8, 12);
     }
 
@@ -68,7 +68,7 @@ public sealed class HistoryTests
     {
         var links = new Gossip.PaxosHost.PaxosTransport(
             new StubContext(), PaxosCluster.Life(1), Gossip.Tables.TableFormat.Instance, Gossip.Tables.NodeTable.Role);
-        var large = new ProposalAnswer(new ChangeId(PaxosCluster.Life(2), 1), Verdict.Decided, new byte[Gossip.Messaging.MessageLimits.MaxFrameSize]);
+        var large = new ProposalAnswer(new ChangeId(PaxosCluster.Life(2), 1), ProposalStatus.Decided, new byte[Gossip.Messaging.MessageLimits.MaxFrameSize]);
         Assert.False(links.Send(large));
     }
 }

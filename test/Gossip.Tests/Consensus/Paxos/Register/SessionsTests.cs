@@ -17,21 +17,21 @@ public sealed class SessionsTests
     {
         var proposer = _cluster.Proposer(10);
         var decided = new List<Change>();
-        while (Submit(LargeChange((ulong)decided.Count + 1)) is { Verdict: Verdict.Decided })
+        while (Submit(LargeChange((ulong)decided.Count + 1)) is { Status: ProposalStatus.Decided })
         {
             decided.Add(LargeChange((ulong)decided.Count + 1));
             Assert.True(decided.Count <= Sessions.MaxSessionBytes / Large);
         }
 
-        Assert.Equal(Verdict.Busy, Submit(LargeChange((ulong)decided.Count + 1)).Verdict);
+        Assert.Equal(ProposalStatus.Busy, Submit(LargeChange((ulong)decided.Count + 1)).Status);
         Assert.True(decided.Count >= (Sessions.MaxSessionBytes / Large) - 1);
         var before = _cluster[0].Value!.Position;
         Assert.All(decided, change => Assert.True(change.Body.Span.SequenceEqual(Submit(change).Result.Span)));
         Assert.Equal(before, _cluster[0].Value!.Position);
 
         // Others are not held up by it, nor is the client once it waits for less.
-        Assert.Equal(Verdict.Decided, Submit(PaxosCluster.Change(2, 1, "other")).Verdict);
-        Assert.Equal(Verdict.Decided, Submit(LargeChange((ulong)decided.Count + 1, first: 2)).Verdict);
+        Assert.Equal(ProposalStatus.Decided, Submit(PaxosCluster.Change(2, 1, "other")).Status);
+        Assert.Equal(ProposalStatus.Decided, Submit(LargeChange((ulong)decided.Count + 1, first: 2)).Status);
 
         ProposalOutcome Submit(Change change) => _cluster.Submit(proposer, change);
     }
@@ -45,16 +45,17 @@ public sealed class SessionsTests
         do
         {
             client++;
-            for (ulong sequence = 1; (last = _cluster.Submit(proposer, LargeChange(sequence, client: client))).Verdict == Verdict.Decided && sequence < 8;)
+            for (ulong sequence = 1; (last = _cluster.Submit(proposer, LargeChange(sequence, client: client))).Status == ProposalStatus.Decided
+                && sequence < 8;)
             {
                 sequence++;
             }
         }
-        while (last.Verdict == Verdict.Decided);
+        while (last.Status == ProposalStatus.Decided);
 
-        Assert.Equal(Verdict.Busy, last.Verdict);
+        Assert.Equal(ProposalStatus.Busy, last.Status);
         Assert.InRange(_cluster[0].Value!.Sessions.Bytes, Sessions.MaxBytes - (2 * Large), Sessions.MaxBytes);
-        Assert.Equal(Verdict.Busy, _cluster.Submit(proposer, LargeChange(1, client: client + 1)).Verdict);
+        Assert.Equal(ProposalStatus.Busy, _cluster.Submit(proposer, LargeChange(1, client: client + 1)).Status);
         Assert.Equal(LargeChange(1, client: 1).Body, _cluster.Submit(proposer, LargeChange(1, client: 1)).Result);
 
         for (var pass = TimeSpan.Zero; pass < 2 * PaxosCluster.Timing.SessionRetention; pass += PaxosCluster.Timing.SessionRetention / 8)
@@ -63,7 +64,7 @@ public sealed class SessionsTests
             last = _cluster.Submit(proposer, LargeChange(1, client: client + 1));
         }
 
-        Assert.Equal(Verdict.Decided, last.Verdict);
+        Assert.Equal(ProposalStatus.Decided, last.Status);
     }
 
     [Fact]

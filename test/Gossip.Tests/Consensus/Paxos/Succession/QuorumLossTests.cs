@@ -33,7 +33,7 @@ public sealed class QuorumLossTests
     {
         PaxosPeer[] left = [Left(0), Left(1)];
         Assert.False(Of(left).IsProven);
-        Assert.True(Of([.. left.Select(peer => peer with { Notice = peer.Notice! with { IsDurable = false } })]).IsProven);
+        Assert.True(Of([.. left.Select(peer => peer with { Announcement = peer.Announcement! with { IsDurable = false } })]).IsProven);
     }
 
     [Fact]
@@ -41,19 +41,19 @@ public sealed class QuorumLossTests
     {
         var engine = new LonelyEngine(3, hasSeat: false);
         engine.Hears(LonelyEngine.Here(0, tells: Seats));
-        Assert.Equal(0, engine.Engine.Notice.LostStorageEpoch);
+        Assert.Equal(0, engine.Engine.Announcement.LostStorageEpoch);
 
         var former = Configuration.Of(4, [Acceptor(3, replica: 9), Acceptor(1), Acceptor(2)]);
         engine.Hears(LonelyEngine.Here(0, tells: former));
-        Assert.Equal(4, engine.Engine.Notice.LostStorageEpoch);
-        Assert.Equal(4, PaxosAnnouncement.Read(engine.Engine.Notice.Encode())!.LostStorageEpoch);
+        Assert.Equal(4, engine.Engine.Announcement.LostStorageEpoch);
+        Assert.Equal(4, PaxosAnnouncement.Read(engine.Engine.Announcement.Encode())!.LostStorageEpoch);
     }
 
     private static QuorumLoss Of(params PaxosPeer[] peers) =>
         QuorumLoss.Assess(Seats, LonelyEngine.HistoryId.Incarnation, Acceptor(2), peers.ToDictionary(peer => peer.Id));
 
     private static PaxosPeer[] Says(PaxosPeer[] peers, long epoch) =>
-        [.. peers.Select(peer => peer with { Notice = peer.Notice! with { LostStorageEpoch = epoch } })];
+        [.. peers.Select(peer => peer with { Announcement = peer.Announcement! with { LostStorageEpoch = epoch } })];
 
     private static PaxosPeer Left(int node) => LonelyEngine.Here(node) with { Presence = PeerPresence.Left };
 }

@@ -177,7 +177,7 @@ public sealed class SuccessionTests
         Assert.All(
             _cluster.Members.Values,
             member => Assert.True(member.Engine.Acceptor.Register is var register && (register.Epoch == 0 || register.Id == parent.Incarnation)));
-        Assert.False(_cluster[0].Engine.Notice.OffersVote);
+        Assert.False(_cluster[0].Engine.Announcement.OffersVote);
         Assert.True(_cluster.Insert(0, "c"));
         Assert.Equal("a b c", _cluster.Keys(4));
     }

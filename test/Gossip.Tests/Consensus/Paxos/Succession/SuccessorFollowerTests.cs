@@ -78,8 +78,8 @@ public sealed class SuccessorFollowerTests
         var acceptor = new Acceptor(Acceptor(1));
         acceptor.Apply(new InstallRecord(Ballot.None, LonelyEngine.Value));
         var stranger = Value(new HistoryId(Guid.NewGuid(), Guid.NewGuid(), 2));
-        Assert.Null(acceptor.Handle(new Stage(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = acceptor.Self }, out var reply));
-        Assert.IsType<Absent>(reply);
+        Assert.Null(acceptor.Handle(new StageRequest(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = acceptor.Self }, out var reply));
+        Assert.IsType<NoAcceptorReply>(reply);
 
         var engine = new LonelyEngine(1, hasSeat: false);
         engine.Hears(LonelyEngine.Here(0, tells: LonelyEngine.Seats));
@@ -87,11 +87,11 @@ public sealed class SuccessorFollowerTests
         engine.Engine.OnRequest(
             engine.Now,
             new NodeInstance(Acceptor(0).Node, 1),
-            new Stage(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
+            new StageRequest(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
         engine.Engine.OnRequest(
             engine.Now,
             new NodeInstance(Acceptor(0).Node, 1),
-            new Install(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
+            new InstallRequest(Ballot.None, stranger) { Register = stranger.GetRegisterId(default), To = Acceptor(1) });
         Assert.DoesNotContain(engine.Outbox.Replies, answer => answer.Reply is not null);
         Assert.Null(engine.Engine.Acceptor.Value);
     }
@@ -111,10 +111,10 @@ public sealed class SuccessorFollowerTests
         Assert.Null(acceptor.Value);
         Assert.Equal(LonelyEngine.Value, acceptor.PreviousValue);
         Assert.Null(acceptor.Leave(child, Configuration.Of(2, [Acceptor(3)])));
-        Assert.IsType<Absent>(Ask(new Query(Position.None, WantsDelta: false) { Register = LonelyEngine.Value.GetRegisterId(default) }));
-        Assert.IsType<Absent>(Ask(Install(LonelyEngine.Value)));
-        Assert.IsType<Absent>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), LonelyEngine.HistoryId.Incarnation, 1))))); // a sibling
-        Assert.IsType<Gossip.Paxos.Installed>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), child.Incarnation, 2)))));
+        Assert.IsType<NoAcceptorReply>(Ask(new Query(Position.None, WantsDelta: false) { Register = LonelyEngine.Value.GetRegisterId(default) }));
+        Assert.IsType<NoAcceptorReply>(Ask(Install(LonelyEngine.Value)));
+        Assert.IsType<NoAcceptorReply>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), LonelyEngine.HistoryId.Incarnation, 1))))); // a sibling
+        Assert.IsType<Gossip.Paxos.InstallReply>(Ask(Install(Value(new HistoryId(Guid.NewGuid(), child.Incarnation, 2)))));
         Assert.Null(acceptor.FollowedRegister);
 
         AcceptorReply Ask(AcceptorRequest request)
@@ -123,7 +123,7 @@ public sealed class SuccessorFollowerTests
             return reply;
         }
 
-        static Install Install(RegisterValue value) => new(Ballot.None, value) { Register = value.GetRegisterId(default) };
+        static InstallRequest Install(RegisterValue value) => new(Ballot.None, value) { Register = value.GetRegisterId(default) };
     }
 
     private static RegisterValue Value(HistoryId historyId) => new()

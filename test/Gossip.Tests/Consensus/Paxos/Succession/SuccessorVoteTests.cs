@@ -21,13 +21,13 @@ public sealed class SuccessorVoteTests
     {
         var acceptor = Pledged(Successors);
         var value = Value(LonelyEngine.HistoryId, epoch);
-        Assert.Null(acceptor.Handle(new Install(Ballot.None, value) { Register = value.GetRegisterId(default), To = acceptor.Self }, out var reply));
-        Assert.IsType<Absent>(reply);
+        Assert.Null(acceptor.Handle(new InstallRequest(Ballot.None, value) { Register = value.GetRegisterId(default), To = acceptor.Self }, out var reply));
+        Assert.IsType<NoAcceptorReply>(reply);
         Assert.Equal(new RegisterId(Successors.Id, 0), acceptor.Register);
 
         var child = Value(new HistoryId(Guid.AllBitsSet, Lost, 1), 1);
-        Assert.NotNull(acceptor.Handle(new Install(Ballot.None, child) { Register = child.GetRegisterId(default), To = acceptor.Self }, out reply));
-        Assert.IsType<Gossip.Paxos.Installed>(reply);
+        Assert.NotNull(acceptor.Handle(new InstallRequest(Ballot.None, child) { Register = child.GetRegisterId(default), To = acceptor.Self }, out reply));
+        Assert.IsType<Gossip.Paxos.InstallReply>(reply);
         Assert.Null(acceptor.PreviousValue);
     }
 
@@ -126,7 +126,10 @@ public sealed class SuccessorVoteTests
         return engine;
 
         static PaxosPeer Founder(int node) => LonelyEngine.Here(node, store: 2) is var peer
-            ? peer with { Notice = peer.Notice! with { LostStorageEpoch = LonelyEngine.Seats.Epoch, BootstrapList = Successors.Id, BootstrapIndex = node } }
+            ? peer with
+            {
+                Announcement = peer.Announcement! with { LostStorageEpoch = LonelyEngine.Seats.Epoch, BootstrapList = Successors.Id, BootstrapIndex = node },
+            }
             : peer;
     }
 

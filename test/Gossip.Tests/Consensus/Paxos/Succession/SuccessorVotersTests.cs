@@ -59,7 +59,7 @@ public sealed class SuccessorVotersTests
     {
         var foundation = new BootstrapVote(Founder(0, Listed(3)), LonelyEngine.HistoryId);
         var voter = Peer(1, Listed(3));
-        voter = voter with { Notice = voter.Notice! with { BootstrapList = foundation.List!.Id } };
+        voter = voter with { Announcement = voter.Announcement! with { BootstrapList = foundation.List!.Id } };
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.HistoryId)], isBound: false));
         _now += new BootstrapTiming().MissingNodesTimeout;
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, [voter, Peer(2, Listed(3)).Knows(LonelyEngine.HistoryId)], isBound: false));
@@ -72,7 +72,7 @@ public sealed class SuccessorVotersTests
     {
         var foundation = new BootstrapVote(Founder(0, Expected(3)), LonelyEngine.HistoryId);
         var here = new[] { 1, 2 }.Select(node => Peer(node, Expected(3)))
-            .Select(peer => peer with { Notice = peer.Notice! with { BootstrapList = foundation.List!.Id } })
+            .Select(peer => peer with { Announcement = peer.Announcement! with { BootstrapList = foundation.List!.Id } })
             .ToList();
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, here, isBound: false));
 
@@ -82,7 +82,7 @@ public sealed class SuccessorVotersTests
         Assert.Contains("recover the table", foundation.WaitReason, StringComparison.Ordinal);
 
         Assert.Equal(BootstrapStep.Wait, foundation.Decide(_now, [.. here, away with { Presence = PeerPresence.Left }], isBound: false));
-        var gone = away with { Presence = PeerPresence.Left, Notice = away.Notice! with { IsDurable = false } };
+        var gone = away with { Presence = PeerPresence.Left, Announcement = away.Announcement! with { IsDurable = false } };
         Assert.Equal(BootstrapStep.Bind, foundation.Decide(_now, [.. here, gone], isBound: false));
     }
 
@@ -131,7 +131,7 @@ public sealed class SuccessorVotersTests
     }
 
     private static PaxosPeer Voter(int node) => LonelyEngine.Here(node, store: 2) is var peer
-        ? peer with { Notice = peer.Notice! with { LostStorageEpoch = 9, BootstrapList = Successors.Id, BootstrapIndex = node } }
+        ? peer with { Announcement = peer.Announcement! with { LostStorageEpoch = 9, BootstrapList = Successors.Id, BootstrapIndex = node } }
         : peer;
 
     private static void AssertProposes(LonelyEngine engine, Configuration seats)

@@ -100,7 +100,7 @@ public sealed class StateTransferTests
         {
             shutdown.OnReply(
                 new Instant(now),
-                new Report(Ballot.None, Position.None, null) { From = other, Tag = requests[^1].Request.Tag, IsCatchingUp = now < caughtUpAt });
+                new QueryReply(Ballot.None, Position.None, null) { From = other, Tag = requests[^1].Request.Tag, IsCatchingUp = now < caughtUpAt });
         }
 
         Assert.True(keepsVote);

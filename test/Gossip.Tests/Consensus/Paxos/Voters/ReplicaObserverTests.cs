@@ -68,7 +68,7 @@ public sealed class ReplicaObserverTests
         Assert.False(engine.HasStorageFailed);
         engine.OnPeers(new Instant(3), [Witness(new ReplicaObservation(Seat.ReplicaId, 4, 77))]);
         Assert.True(engine.HasStorageFailed);
-        Assert.False(engine.Notice.OffersVote);
+        Assert.False(engine.Announcement.OffersVote);
         Assert.Single(outbox.Events, happening => happening.Kind == PaxosEventKind.StoreSuperseded);
         engine.OnRequest(new Instant(4), PaxosCluster.Life(2), new Query(Position.None, WantsDelta: false) { To = Seat });
         Assert.Empty(outbox.Replies);

@@ -15,8 +15,8 @@ public sealed class VoterSelectionTests
         var peers = new[] { Peer(other), Peer(failed) with { Presence = PeerPresence.Dead } }.ToDictionary(static peer => peer.Id);
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, failed.Acceptor]);
 
-        Assert.Null(selection.Choose(Instant.Zero, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
-        var chosen = selection.Choose(Instant.Zero + TimeSpan.FromHours(1), voters, Peer(self).Notice!, peers, null, new AcceptorResponses());
+        Assert.Null(selection.Choose(Instant.Zero, voters, Peer(self).Announcement!, peers, null, new AcceptorResponses()));
+        var chosen = selection.Choose(Instant.Zero + TimeSpan.FromHours(1), voters, Peer(self).Announcement!, peers, null, new AcceptorResponses());
 
         Assert.Equal(other.Acceptor, Assert.Single(chosen!.Value));
     }
@@ -31,7 +31,7 @@ public sealed class VoterSelectionTests
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, inMemory.Acceptor]);
 
         var chosen = new VoterSelection(self with { IsBeyondLoopback = isBeyondLoopback })
-            .Choose(Instant.Zero, voters, Peer(self).Notice!, peers, null, new AcceptorResponses());
+            .Choose(Instant.Zero, voters, Peer(self).Announcement!, peers, null, new AcceptorResponses());
 
         Assert.Equal(new[] { self.Acceptor, other.Acceptor }[..expected], chosen!.Value);
     }
@@ -43,7 +43,7 @@ public sealed class VoterSelectionTests
         var peers = new[] { Peer(Founder(1, Listed(3), isDurable: false)) }.ToDictionary(static peer => peer.Id);
         var selection = new VoterSelection(self) { HasAnnouncedStop = true, IsLeaving = true };
 
-        Assert.Null(selection.Choose(Instant.Zero, Configuration.Of(1, [self.Acceptor]), Peer(self).Notice!, peers, null, new AcceptorResponses()));
+        Assert.Null(selection.Choose(Instant.Zero, Configuration.Of(1, [self.Acceptor]), Peer(self).Announcement!, peers, null, new AcceptorResponses()));
     }
 
     [Fact]
@@ -55,8 +55,8 @@ public sealed class VoterSelectionTests
         var selection = new VoterSelection(self with { PreferredVoters = () => voters });
         var peers = new[] { Peer(other), Peer(ended, PeerPresence.Dead) with { IsRefusing = true } }.ToDictionary(static peer => peer.Id);
 
-        Assert.Null(selection.Choose(Instant.Zero, voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
-        Assert.Null(selection.Choose(Instant.Zero + TimeSpan.FromHours(1), voters, Peer(self).Notice!, peers, null, new AcceptorResponses()));
+        Assert.Null(selection.Choose(Instant.Zero, voters, Peer(self).Announcement!, peers, null, new AcceptorResponses()));
+        Assert.Null(selection.Choose(Instant.Zero + TimeSpan.FromHours(1), voters, Peer(self).Announcement!, peers, null, new AcceptorResponses()));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class VoterSelectionTests
         var voters = Configuration.Of(1, [self.Acceptor, other.Acceptor, leaving.Acceptor]);
 
         var chosen = new VoterSelection(self)
-            .Choose(Instant.Zero, voters, InSlot(self, 0).Notice!, peers.ToDictionary(static peer => peer.Id), list, new AcceptorResponses());
+            .Choose(Instant.Zero, voters, InSlot(self, 0).Announcement!, peers.ToDictionary(static peer => peer.Id), list, new AcceptorResponses());
 
         Assert.Equal(self.Acceptor, Assert.Single(chosen!.Value)); // among equals, the lowest id stays
 

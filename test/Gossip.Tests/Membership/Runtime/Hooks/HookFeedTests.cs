@@ -48,7 +48,7 @@ public sealed class HookFeedTests
     {
         await using var cluster = await LocalCluster.StartAsync(1);
         var node = cluster.Nodes.First();
-        var views = new Feed<ClusterView>(node.View);
+        var views = new ObservableValue<ClusterView>(node.View);
         var other = await cluster.AddAsync(options => options.Seeds.Add(LocalCluster.Address(node)));
         await node.SeesAsync(other.Id, MemberState.Alive);
         var feed = new HookFeed(views, NullLogger.Instance);

@@ -28,7 +28,7 @@ public sealed class SeedRetryTests : IAsyncDisposable
     private readonly Pump _pump;
     private readonly SeedRetry _keeper;
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-    private readonly Feed<ClusterView> _views = new(View());
+    private readonly ObservableValue<ClusterView> _views = new(View());
     private readonly Dictionary<NodeEndpoint, NodeEndpoint> _doors = []; // the endpoints at which a join succeeds, with the nodes there
     private Task _running = Task.CompletedTask;
     private Action _wake = () => { };

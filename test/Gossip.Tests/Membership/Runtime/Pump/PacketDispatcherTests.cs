@@ -10,7 +10,7 @@ namespace Gossip.Tests.Node;
 
 public sealed class PacketDispatcherTests : IAsyncDisposable
 {
-    private readonly Service[] _services = [new(PacketKind.Data), new(PacketKind.Agreement), new(PacketKind.Agreement), new(PacketKind.Stream), new(null)];
+    private readonly Service[] _services = [new(PacketKind.Data), new(PacketKind.Paxos), new(PacketKind.Paxos), new(PacketKind.Stream), new(null)];
     private readonly Pump _pump; // never started, so what it gets stays in its queue
     private readonly PacketDispatcher _switch;
 
@@ -20,7 +20,7 @@ public sealed class PacketDispatcherTests : IAsyncDisposable
         var identity = new NodeIdentity(options.Self.Id, options.Endpoint, TestNodes.Cluster, DateTimeOffset.UtcNow);
         var report = new RuntimeReport(new PendingJoins(), identity, options.MaxMembers, TimeProvider.System, NullLogger.Instance);
         _pump = new Pump(transport, options, TimeProvider.System);
-        _switch = new PacketDispatcher(_pump, transport, identity, new Feed<ClusterView>(ClusterView.Empty), report, _services);
+        _switch = new PacketDispatcher(_pump, transport, identity, new ObservableValue<ClusterView>(ClusterView.Empty), report, _services);
     }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -30,7 +30,7 @@ public sealed class PacketDispatcherTests : IAsyncDisposable
 
     [Theory]
     [InlineData((byte)PacketKind.Data, "100000")]
-    [InlineData((byte)PacketKind.Agreement, "011000")]
+    [InlineData((byte)PacketKind.Paxos, "011000")]
     [InlineData((byte)PacketKind.Stream, "000100")]
     [InlineData((byte)PacketKind.Control, "000001")]
     public async Task Frame_goes_only_to_those_that_take_its_kind(byte kind, string received)
@@ -42,7 +42,7 @@ public sealed class PacketDispatcherTests : IAsyncDisposable
     [Fact]
     public void Votes_and_streams_are_not_taken_from_datagrams()
     {
-        foreach (var kind in new[] { PacketKind.Data, PacketKind.Agreement, PacketKind.Stream })
+        foreach (var kind in new[] { PacketKind.Data, PacketKind.Paxos, PacketKind.Stream })
         {
             _switch.OnDatagram(TestNodes.Endpoint('b'), Packet(kind));
         }
@@ -59,7 +59,7 @@ public sealed class PacketDispatcherTests : IAsyncDisposable
 
     [Theory]
     [InlineData((byte)PacketKind.Data, "100000")]
-    [InlineData((byte)PacketKind.Agreement, "011001")]
+    [InlineData((byte)PacketKind.Paxos, "011001")]
     [InlineData((byte)PacketKind.Stream, "000100")]
     public void Only_a_lost_frame_of_the_library_counts_against_a_member(byte kind, string told)
     {

@@ -9,7 +9,7 @@ public sealed class LifelineTests
 {
     private const int OwnPort = 40_000;
 
-    private readonly Lifeline _line = new(TimeSpan.Zero);
+    private readonly LivenessConnection _line = new(TimeSpan.Zero);
 
     [Theory]
     [InlineData("Closed", 0, OwnPort, false, true)]
@@ -35,7 +35,7 @@ public sealed class LifelineTests
     [InlineData(OwnPort, true, true, false)] // a firewall can cause a reset
     public void Line_is_direct_if_the_silo_sees_its_port_and_its_mark(int seenPort, bool seesMark, bool resets, bool isDirect)
     {
-        _line.OnAnswer(TimeSpan.Zero, new LifelineMessage(default, SeenPort: seenPort, ResetsAtExit: resets, SeesMark: seesMark), OwnPort);
+        _line.OnAnswer(TimeSpan.Zero, new LivenessMessage(default, SeenPort: seenPort, ResetsAtExit: resets, SeesMark: seesMark), OwnPort);
 
         Assert.Equal(isDirect, _line.IsDirect);
     }
@@ -58,10 +58,10 @@ public sealed class LifelineTests
     public void Line_is_asked_until_an_answer_is_missing()
     {
         Answer(0);
-        Assert.Equal([LifelineStep.Wait, LifelineStep.Ask, LifelineStep.Wait], [Tick(29), Tick(30), Tick(31)]);
+        Assert.Equal([LivenessStep.Wait, LivenessStep.Ask, LivenessStep.Wait], [Tick(29), Tick(30), Tick(31)]);
 
         Answer(31);
-        Assert.Equal([LifelineStep.Ask, LifelineStep.Wait, LifelineStep.Drop], [Tick(60), Tick(64), Tick(65)]);
+        Assert.Equal([LivenessStep.Ask, LivenessStep.Wait, LivenessStep.Drop], [Tick(60), Tick(64), Tick(65)]);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class LifelineTests
     {
         Answer(0);
 
-        Assert.Equal([LifelineStep.Wait, LifelineStep.Drop], [Tick(79, isWanted: false), Tick(80, isWanted: false)]);
+        Assert.Equal([LivenessStep.Wait, LivenessStep.Drop], [Tick(79, isWanted: false), Tick(80, isWanted: false)]);
     }
 
     [Fact]
@@ -78,11 +78,11 @@ public sealed class LifelineTests
         Answer(0);
         _line.OnEnded(TimeSpan.Zero, RemoteCloseKind.Reset);
 
-        Assert.Equal([LifelineStep.Wait, LifelineStep.Drop], [Tick(4), Tick(5)]);
+        Assert.Equal([LivenessStep.Wait, LivenessStep.Drop], [Tick(4), Tick(5)]);
     }
 
-    private LifelineStep Tick(double at, bool isWanted = true) => _line.OnTick(TimeSpan.FromSeconds(at), isWanted);
+    private LivenessStep Tick(double at, bool isWanted = true) => _line.OnTick(TimeSpan.FromSeconds(at), isWanted);
 
     private void Answer(double at, int seenPort = OwnPort, bool isWindows = false) =>
-        _line.OnAnswer(TimeSpan.FromSeconds(at), new LifelineMessage(default, SeenPort: seenPort, ResetsAtExit: isWindows), OwnPort);
+        _line.OnAnswer(TimeSpan.FromSeconds(at), new LivenessMessage(default, SeenPort: seenPort, ResetsAtExit: isWindows), OwnPort);
 }

@@ -21,7 +21,7 @@ public sealed class BroadcastWindowTests
     [Fact]
     public void Broadcast_limits_fit_the_sequence_windows_and_message_sizes()
     {
-        Assert.InRange(BroadcastLimits.PerOrigin, 1, DeliveryWindows.Size / 2);
+        Assert.InRange(BroadcastLimits.PerOrigin, 1, DuplicateDetector.Size / 2);
         Assert.InRange(BroadcastLimits.PerOrigin, 1, BroadcastLimits.SeenPerOrigin);
         Assert.True(BroadcastLimits.MaxBody >= MessageLimits.MaxPayloadSize + MessageLimits.MaxHeaderBytes + Room);
         Assert.True(BroadcastLimits.MaxFrame == MessageLimits.MaxFrameSize);

@@ -22,7 +22,7 @@ public sealed class RingTests
             context.AddAlive(name);
         }
 
-        var (b, a) = Ring.Neighbours(context.Table);
+        var (b, a) = MemberRing.Neighbours(context.Table);
 
         Assert.Equal((before, after), (b is null ? '\0' : TestNodes.Name(b.Id), a is null ? '\0' : TestNodes.Name(a.Id)));
     }
@@ -34,7 +34,7 @@ public sealed class RingTests
         context.Table.SetState(context.AddAlive('n'), MemberState.Dead, now: new Instant(1));
         var next = context.AddAlive('o');
 
-        Assert.Equal((next, next), Ring.Neighbours(context.Table));
+        Assert.Equal((next, next), MemberRing.Neighbours(context.Table));
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Swim.Membership;
 
-/// <summary>What node a concludes when the lifeline to member b is closed.</summary>
+/// <summary>What node a concludes when the liveness connection to member b is closed.</summary>
 public sealed class EndProofTests
 {
     private readonly EngineHarness _a = EngineHarness.Started('a', 'b', 'c');
@@ -61,7 +61,7 @@ public sealed class EndProofTests
     {
         AnswerDatagram();
         CloseLifeline();
-        _a.Do(static (engine, now) => engine.OnLifelineAnswered(now, TestNodes.Instance('b')));
+        _a.Do(static (engine, now) => engine.OnLivenessConnectionAnswered(now, TestNodes.Instance('b')));
         Suspect();
 
         Assert.False(IsProven);
@@ -79,7 +79,7 @@ public sealed class EndProofTests
 
     private void AnswerDatagram() => _a.Answer('b', MessageKind.Ack, sequence: 1);
 
-    private void CloseLifeline() => _a.Do(static (engine, now) => engine.OnLifelineClosed(now, TestNodes.Instance('b'), isDirect: true));
+    private void CloseLifeline() => _a.Do(static (engine, now) => engine.OnLivenessConnectionClosed(now, TestNodes.Instance('b'), isDirect: true));
 
     private void Suspect() => _a.Hear('c', TestNodes.Says('b', MemberState.Suspect));
 }

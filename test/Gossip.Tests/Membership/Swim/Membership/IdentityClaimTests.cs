@@ -9,7 +9,7 @@ public sealed class IdentityClaimTests
     private static readonly Guid ReplicaId = Guid.AllBitsSet;
     private static readonly Guid OtherReplicaId = new("00000000-0000-0000-0000-000000000001");
     private static readonly DuplicateNode RunningCopy = new(TestNodes.Endpoint('z'), ReplicaId, Precedence: 0);
-    private static readonly SeedRound Quiet = new(TimeSpan.Zero, IsRefused: false, AwaitsSeeds: false, IsAccepted: false, HasMembers: false);
+    private static readonly SeedJoinResults Quiet = new(TimeSpan.Zero, IsRefused: false, AwaitsSeeds: false, IsAccepted: false, HasMembers: false);
 
     [Fact]
     public void Accepted_node_holds_its_id_against_any_duplicate()

@@ -45,7 +45,7 @@ public sealed class TableAnnouncerTests
 
         node.Receive(
             'b', (ref WireWriter writer) => TableIdTag.Write(ref writer, (int)MessageKind.TableIdTag, mark with { Age = age, IsBorrowed = isBorrowed }));
-        node.Do((engine, now) => engine.SetTable(now, new OwnTable(mark, HasMajority: true, [], IsInMemory: true)));
+        node.Do((engine, now) => engine.SetTable(now, new LocalTableInfo(mark, HasMajority: true, [], IsInMemory: true)));
 
         Assert.Equal(isNew, node.Options.TableAges.GetLowestAge(node.Now.Time) < TimeSpan.FromSeconds(1));
     }
@@ -92,5 +92,5 @@ public sealed class TableAnnouncerTests
     }
 
     private static void SetTable(EngineHarness node, params NodeEndpoint[] founders) =>
-        node.Do((engine, now) => engine.SetTable(now, new OwnTable(new TableIdTag(1, Parent: 2, Ordinal: 7), HasMajority: true, founders)));
+        node.Do((engine, now) => engine.SetTable(now, new LocalTableInfo(new TableIdTag(1, Parent: 2, Ordinal: 7), HasMajority: true, founders)));
 }

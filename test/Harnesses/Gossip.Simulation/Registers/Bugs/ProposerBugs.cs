@@ -21,7 +21,7 @@ internal sealed class UnchosenSeal : RegisterBug
         var opening = sealedValue.OpenNextEpoch();
         foreach (var acceptor in next.Acceptors)
         {
-            yield return new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = acceptor, Tag = request.Tag };
+            yield return new InstallRequest(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = acceptor, Tag = request.Tag };
         }
     }
 

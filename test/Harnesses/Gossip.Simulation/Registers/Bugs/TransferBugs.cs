@@ -12,8 +12,8 @@ internal abstract class TransferBug : RegisterBug
 internal sealed class HeldStateForAny : TransferBug
 {
     public override T Receive<T>(RegisterNode node, T message) =>
-        message is Accept && WholeValue.In(message) is { State: StatePlaceholder } && node.Acceptor.Value is { State.IsLarge: true } held
-            ? WholeValue.WithState(message, held.State)
+        message is Accept && FullValueAccessor.In(message) is { State: StatePlaceholder } && node.Acceptor.Value is { State.IsLarge: true } held
+            ? FullValueAccessor.WithState(message, held.State)
             : message;
 }
 

@@ -30,7 +30,7 @@ internal sealed class WrongBase : RegisterBug
         public override AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)
         {
             var record = base.Handle(request, out reply);
-            if (reply is not NeedsBase || request is not Accept { Delta: { Full: null } news } accept)
+            if (reply is not MissingBaseReply || request is not Accept { Delta: { Full: null } news } accept)
             {
                 return record;
             }
@@ -89,7 +89,7 @@ internal sealed class SealedRead : RegisterBug
         {
             if (request is Query && _last is { } last && last.Register == request.Register && request.To == Acceptor.Self)
             {
-                reply = new Report(last.Accepted, last.Value.Position, ValueDelta.Of(last.Value)) { From = request.To, Tag = request.Tag };
+                reply = new QueryReply(last.Accepted, last.Value.Position, ValueDelta.Of(last.Value)) { From = request.To, Tag = request.Tag };
                 return null;
             }
 
@@ -126,7 +126,7 @@ internal sealed class ServedTooEarly : RegisterBug
 
     public override IEnumerable<AcceptorRequest> Send(AcceptorRequest request)
     {
-        if (request is Install { Accepted.IsNone: true } install)
+        if (request is InstallRequest { Accepted.IsNone: true } install)
         {
             _openings[install.Register] = install.Value;
         }
@@ -177,7 +177,7 @@ internal sealed class RepeatedInstall : RegisterBug
         public override AcceptorRecord? Handle(AcceptorRequest request, out AcceptorReply reply)
         {
             var record = base.Handle(request, out reply);
-            if (request is Install install && reply is Installed && record is null)
+            if (request is InstallRequest install && reply is InstallReply && record is null)
             {
                 record = new InstallRecord(install.Accepted, install.Value);
                 Acceptor.Apply(record);

@@ -10,6 +10,6 @@ internal sealed class FailureAsDeparture : RegisterBug
     public override PaxosPeer See(PaxosPeer peer) => peer with
     {
         Presence = peer.IsPresent ? PeerPresence.Present : PeerPresence.Left,
-        Notice = peer.Notice is { HasFailed: true } notice ? notice with { HasFailed = false } : peer.Notice,
+        Announcement = peer.Announcement is { HasFailed: true } announcement ? announcement with { HasFailed = false } : peer.Announcement,
     };
 }

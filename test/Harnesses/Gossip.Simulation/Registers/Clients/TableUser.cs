@@ -108,7 +108,7 @@ internal sealed class TableUser(RegisterWorld world, RegisterNode node, NodeClie
         }
 
         operation = world.History.Begin(Index, TableOperationKind.Insert, world.Now);
-        var floor = world.Setup.HasFloor ? ClockFloor.At(node.Clock.Wall) : 0;
+        var floor = world.Setup.HasFloor ? ClockVersionFloor.At(node.Clock.Wall) : 0;
         (operation.Key, operation.Value, operation.Expected, operation.Floor) = ($"row-{text}", text, OneTable.Of(table.Version), floor);
         return new InsertRow(table.Version, operation.Key, value, IsTerminal: false, floor);
     }

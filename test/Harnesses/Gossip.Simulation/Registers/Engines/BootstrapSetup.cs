@@ -62,7 +62,7 @@ internal static class BootstrapSetup
 
     public static PaxosPeer Peer(int node, BootstrapPlan plan) => Peer(Founder(node, plan));
 
-    public static PaxosPeer Knows(this PaxosPeer peer, HistoryId historyId) => peer with { Notice = peer.Notice! with { HistoryId = historyId } };
+    public static PaxosPeer Knows(this PaxosPeer peer, HistoryId historyId) => peer with { Announcement = peer.Announcement! with { HistoryId = historyId } };
 
     public static PaxosPeer Silent(int node) => new(Acceptor(node).Node, Endpoint(node), PeerPresence.Present, null);
 }

@@ -23,7 +23,7 @@ internal sealed class PaxosEngines(ulong seed = 1, IRegisterFormat? format = nul
 
     public Instant Now { get; private set; } = Instant.Zero + TimeSpan.FromHours(1);
 
-    public AgreementCodec Codec { get; } = new(format ?? TableFormat.Instance);
+    public PaxosCodec Codec { get; } = new(format ?? TableFormat.Instance);
 
     public SortedDictionary<int, ScriptedNode> Members { get; } = [];
 
@@ -275,7 +275,7 @@ internal sealed class PaxosEngines(ulong seed = 1, IRegisterFormat? format = nul
             if (isHeard && (Hearing >= 1 || _random.NextDouble() < Hearing))
             {
                 member.Heard[other.Node] = new PaxosPeer(
-                    other.Self.Id, other.Setup.Address, other.IsUp ? PeerPresence.Present : other.Presence, other.Notice);
+                    other.Self.Id, other.Setup.Address, other.IsUp ? PeerPresence.Present : other.Presence, other.Announcement);
             }
 
             if (member.Heard.TryGetValue(other.Node, out var heard))

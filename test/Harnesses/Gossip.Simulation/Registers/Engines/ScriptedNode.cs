@@ -59,7 +59,7 @@ internal sealed class ScriptedNode : EngineHost
         _cluster.Results.AddRange(EmptyOutbox());
     }
 
-    protected override void Store(GatedReply gated)
+    protected override void Store(DurableReply gated)
     {
         if (!HasHungDisk)
         {

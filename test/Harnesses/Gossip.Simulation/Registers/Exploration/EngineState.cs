@@ -26,9 +26,9 @@ internal static class EngineState
         type.IsArray
         || (type.Namespace == "System.Collections.Generic" && type is { IsGenericType: true, IsClass: true } && typeof(ICollection).IsAssignableFrom(type))
         || (type.IsGenericType && type.GetGenericTypeDefinition() is var generic && (generic == typeof(HashSet<>) || generic == typeof(LinkedListNode<>)))
-        || type == typeof(Acceptor) || type == typeof(Proposer) || type == typeof(History) || type == typeof(Votes) || type == typeof(SessionExpiry)
+        || type == typeof(Acceptor) || type == typeof(Proposer) || type == typeof(BatchHistory) || type == typeof(VoteTally) || type == typeof(SessionExpiry)
         || ProposerFields.Parts.Contains(type)
-        || type == typeof(ProposerOutbox) || type == typeof(SeededRandom) || type == typeof(Submission)
+        || type == typeof(ProposerOutbox) || type == typeof(SeededRandom) || type == typeof(QueuedChange)
         || typeof(AcceptorPort).IsAssignableFrom(type) || typeof(ExploredPart).IsAssignableFrom(type);
 
     private static FieldInfo[] FieldsOf(Type type) => Fields.GetOrAdd(type, static of =>

@@ -35,7 +35,7 @@ internal sealed record ExplorationBounds
     public void Note(RegisterValue latest) => Observations?.Add($"chosen {Describe(latest)}");
 
     public void Note(int proposer, ProposalOutcome settled) =>
-        Observations?.Add($"p{proposer} answers {settled.Ticket}: {settled.Verdict} {(settled.Value is { } value ? Describe(value) : "")}");
+        Observations?.Add($"p{proposer} answers {settled.Ticket}: {settled.Status} {(settled.Value is { } value ? Describe(value) : "")}");
 
     private static string Describe(RegisterValue value) => $"in epoch {value.Configuration.Epoch}: {string.Join(' ', ((Notes)value.State).Texts)}";
 }
@@ -124,7 +124,7 @@ internal sealed class ExploredWorld
         foreach (var seat in seats)
         {
             var acceptor = new ExploredAcceptor(bug, seat);
-            acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = seat });
+            acceptor.Handle(new InstallRequest(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = seat });
             acceptors.Add((acceptor, acceptor.Hash()));
         }
 
@@ -216,7 +216,7 @@ internal sealed class ExploredWorld
         return (message.Request, reply) switch
         {
             (Accept accept, Accepted) => world.Vote(message.Acceptor, accept.Ballot, held.Value!),
-            (Install { Accepted.IsNone: false } install, Installed) when held.AcceptedBallot == install.Accepted =>
+            (InstallRequest { Accepted.IsNone: false } install, InstallReply) when held.AcceptedBallot == install.Accepted =>
                 world.Vote(message.Acceptor, install.Accepted, held.Value!),
             _ => world,
         };
@@ -258,7 +258,7 @@ internal sealed class ExploredWorld
 
     private void Check(ProposalOutcome settled)
     {
-        if (settled.Verdict == Verdict.Decided
+        if (settled.Status == ProposalStatus.Decided
             && (!_chosen.TryGetValue(settled.Value!.Position.Revision, out var chosen) || chosen.Position != settled.Value.Position))
         {
             throw new ViolationException(Rule, $"a change was called decided with {settled.Value!.Position}, which was not chosen");

@@ -9,10 +9,10 @@ namespace Gossip.Simulation.Registers;
 /// encoded messages, pauses and crashes. A derived class adds the network, the clock and the users of its world, and overrides the steps that it checks, or
 /// in which it injects bugs.
 /// </summary>
-internal abstract class EngineHost(AgreementCodec codec)
+internal abstract class EngineHost(PaxosCodec codec)
 {
     private readonly Queue<Action> _held = [];
-    private readonly NoticeCopy _notice = new();
+    private readonly AnnouncementCopy _notice = new();
     private AcceptorPort _port = null!;
 
     /// <summary>The number of process starts.</summary>
@@ -35,7 +35,7 @@ internal abstract class EngineHost(AgreementCodec codec)
     public Acceptor Acceptor => _port.Acceptor;
 
     /// <summary>The engine's notice, as other nodes read it.</summary>
-    public PaxosAnnouncement? Notice => _notice.Of(Engine.Notice);
+    public PaxosAnnouncement? Announcement => _notice.Of(Engine.Announcement);
 
     /// <summary>The time that the engine is told.</summary>
     protected abstract Instant Now { get; }
@@ -109,7 +109,7 @@ internal abstract class EngineHost(AgreementCodec codec)
                 OnReply(packet.From.Id, codec.ReadReply(packet.Body));
                 break;
             case MessageKind.Proposal:
-                OnProposal(AgreementCodec.ReadProposal(packet.Body, packet.From));
+                OnProposal(PaxosCodec.ReadProposal(packet.Body, packet.From));
                 break;
             default:
                 OnAnswer(packet.From.Id, codec.ReadAnswer(packet.Body));
@@ -170,12 +170,12 @@ internal abstract class EngineHost(AgreementCodec codec)
     }
 
     /// <summary>Writes a record, and sends its reply when it is durable.</summary>
-    protected virtual void Store(GatedReply gated) => Disk.Append(gated.Record, () => SendReply(gated));
+    protected virtual void Store(DurableReply gated) => Disk.Append(gated.Record, () => SendReply(gated));
 
     protected virtual void SendRequest(NodeId to, AcceptorRequest request) =>
         Send(new EnginePacket(MessageKind.AcceptorRequest, Self, to, PaxosFormat.Encode(request)));
 
-    protected void SendReply(GatedReply gated)
+    protected void SendReply(DurableReply gated)
     {
         if (gated.Reply is { } reply)
         {

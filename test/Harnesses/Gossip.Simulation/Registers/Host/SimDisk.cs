@@ -7,7 +7,7 @@ namespace Gossip.Simulation.Registers;
 /// The storage of an acceptor. Records are stored as bytes, so a restart also tests their format. Here they are durable at once. A derived class flushes
 /// them later, and so has something to lose in a crash.
 /// </summary>
-internal class SimDisk(AgreementCodec codec)
+internal class SimDisk(PaxosCodec codec)
 {
     private readonly List<(byte[] Bytes, AcceptorRecord? Object)> _records = [];
 

@@ -18,7 +18,7 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
     /// <summary>Sends all known notices to a node.</summary>
     public void Tell()
     {
-        _heard[node.Index] = new Heard(node.Life, ++_beat, node.Notice, world.Now);
+        _heard[node.Index] = new Heard(node.Life, ++_beat, node.Announcement, world.Now);
         var told = _heard.ToArray();
         var to = world.Random.Next(world.Nodes.Count);
         if (to != node.Index)
@@ -37,7 +37,7 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
             if (index != node.Index)
             {
                 var presence = world.Now - heard.At < Patience.Ticks ? PeerPresence.Present : PeerPresence.Dead;
-                var peer = new PaxosPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Notice);
+                var peer = new PaxosPeer(world.Nodes[index].Id, world.Nodes[index].Address, presence, heard.Announcement);
                 yield return world.Bug.See(peer with { IsRefusing = !peer.IsPresent && _refusing.Contains(index) });
             }
         }
@@ -57,5 +57,5 @@ internal sealed class RegisterGossip(RegisterWorld world, RegisterNode node)
         }
     }
 
-    private sealed record Heard(int Life, long Beat, PaxosAnnouncement? Notice, long At);
+    private sealed record Heard(int Life, long Beat, PaxosAnnouncement? Announcement, long At);
 }

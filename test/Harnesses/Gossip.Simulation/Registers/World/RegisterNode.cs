@@ -176,7 +176,8 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
 
     protected override void OnReply(NodeId from, AcceptorReply reply)
     {
-        if (world.Bug.BelievesOneReplica && ClientReads.IsForRead(reply) && reply is Report { Delta: not null } && Engine.Configuration is { } configuration)
+        if (world.Bug.BelievesOneReplica && ClientReads.IsForRead(reply) && reply is QueryReply { Delta: not null }
+            && Engine.Configuration is { } configuration)
         {
             foreach (var acceptor in configuration.Acceptors)
             {
@@ -193,7 +194,7 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
     {
         var waiting = Engine.WaitingCount;
         base.OnAnswer(from, answer);
-        if (answer.Verdict == Verdict.Stale && Engine.WaitingCount < waiting)
+        if (answer.Status == ProposalStatus.Stale && Engine.WaitingCount < waiting)
         {
             throw new ViolationException("void", $"{answer.Id} is void, although its client waits for it");
         }
@@ -202,11 +203,11 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
     }
 
     /// <summary>Sends a reply when its record is durable. A vote counts from then on.</summary>
-    protected override void Store(GatedReply gated)
+    protected override void Store(DurableReply gated)
     {
-        world.Count(gated.Reply is NeedsBase, Happening.NeedsBase);
+        world.Count(gated.Reply is MissingBaseReply, Happening.NeedsBase);
         var (seat, value, ballot, register, life) = (Acceptor.VoterId, Acceptor.Value, Acceptor.AcceptedBallot, Acceptor.Register, Life);
-        var holds = gated.Reply is Accepted || (gated.Reply is Installed && !ballot.IsNone);
+        var holds = gated.Reply is Accepted || (gated.Reply is InstallReply && !ballot.IsNone);
         Disk.Append(gated.Record, () => Receive(life, Reply), mayWait: gated.Reply is null || world.Bug.Waits(gated.Reply));
 
         void Reply()
@@ -250,7 +251,7 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
         }
         else if (packet.Kind is MessageKind.AcceptorReply or MessageKind.ProposalAnswer)
         {
-            throw new ViolationException(AgreementCodec.Rule, $"node {Index} answers {packet.To}, which does not exist");
+            throw new ViolationException(PaxosCodec.Rule, $"node {Index} answers {packet.To}, which does not exist");
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class RegisterWorld : Timeline
         Setup = setup;
         Bug = bug ?? new RegisterBug();
         Network = new RegisterNetwork(this);
-        Codec = new AgreementCodec(setup.Format);
+        Codec = new PaxosCodec(setup.Format);
         for (var i = 0; i < setup.Nodes; i++)
         {
             Nodes.Add(new RegisterNode(this, i, new NodeId(new UInt128(Random.NextUInt64(), Random.NextUInt64())), setup.IsDurable(i)));
@@ -37,7 +37,7 @@ internal sealed class RegisterWorld : Timeline
 
     public RegisterNetwork Network { get; }
 
-    public AgreementCodec Codec { get; }
+    public PaxosCodec Codec { get; }
 
     public List<RegisterNode> Nodes { get; } = [];
 

@@ -143,7 +143,7 @@ internal sealed class RegisterLedger
     {
         var since = _world.Time.Now - Settling;
         return _faults.CountSince(since, FaultKinds.Separating) > 0 ? 0 : _replicas.Count(
-            replica => replica is { IsTable: true, Process: { IsRunning: true, Disk: not null }, Engine.Notice.OffersVote: true }
+            replica => replica is { IsTable: true, Process: { IsRunning: true, Disk: not null }, Engine.Announcement.OffersVote: true }
                 && replica.KnownSince < since);
     }
 
@@ -270,6 +270,6 @@ internal sealed class RegisterLedger
 
         public TimeSpan? KnownSince { get; set; }
 
-        private RegisterHost? Host => isTable ? process.Node.TableOrNull?.Agreement : process.Node.CoordinationOrNull?.Host?.Agreement;
+        private RegisterHost? Host => isTable ? process.Node.TableOrNull?.Agreement : process.Node.CoordinationOrNull?.Host?.Register;
     }
 }

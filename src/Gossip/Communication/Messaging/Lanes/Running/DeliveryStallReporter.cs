@@ -17,7 +17,7 @@ internal sealed partial class DeliveryStallReporter(LaneTable table, NodeInstanc
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
     private static readonly Instant NotRaised = Instant.LongAgo;
 
-    private SharedInstant _raisedUntil = new(NotRaised);
+    private AtomicInstant _raisedUntil = new(NotRaised);
 
     /// <summary>The silo, the cause and the next step, or null if there is no alarm.</summary>
     public string? Problem => table.Now < _raisedUntil.Value ? FindProblem() : null;

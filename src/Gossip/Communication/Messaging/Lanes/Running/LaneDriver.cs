@@ -19,7 +19,7 @@ internal sealed class LaneDriver
         _table = table;
         Engine = new LaneEngine(table.Context, target);
         Route = new LaneRoute(table, target);
-        Paths = new PathFinder(table, target, this);
+        Paths = new RelayPathProber(table, target, this);
         Writer = new LaneWriter(table, target, this);
         _timer = table.CreateTimer(static driver => ((LaneDriver)driver!).OnTimer(), this);
     }
@@ -31,7 +31,7 @@ internal sealed class LaneDriver
 
     public LaneRoute Route { get; }
 
-    public PathFinder Paths { get; }
+    public RelayPathProber Paths { get; }
 
     public LaneWriter Writer { get; }
 

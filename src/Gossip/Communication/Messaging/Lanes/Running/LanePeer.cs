@@ -39,7 +39,7 @@ internal sealed class LanePeer : AnswerPath
 
     public FlowLimits Limits => _table.Context.Limits;
 
-    public WorkChain Callers => _table.Callers;
+    public OrderedWorkQueue Callers => _table.Callers;
 
     /// <summary>Sends the best-effort messages to the other node. They do not use the lanes.</summary>
     public DatagramOutbox Datagrams { get; }

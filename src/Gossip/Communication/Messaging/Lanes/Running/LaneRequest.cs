@@ -4,7 +4,7 @@ using Gossip.Primitives;
 namespace Gossip.Messaging;
 
 /// <summary>A request that waits for its reply, and the source of the task that its sender awaits.</summary>
-internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IChainedWork
+internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource<(NodeInstance Target, Answer Answer)>, IOrderedWorkItem
 {
     private ManualResetValueTaskSourceCore<bool> _completion;
     private CancellationTokenRegistration _cancellation;
@@ -45,7 +45,7 @@ internal sealed class LaneRequest(LanePeer peer) : PendingCall, IValueTaskSource
     public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
-    int IChainedWork.Run()
+    int IOrderedWorkItem.Run()
     {
         Scheduled?.OnResuming(hasCompany: peer.Callers.HasWaiting);
         _completion.SetResult(true);

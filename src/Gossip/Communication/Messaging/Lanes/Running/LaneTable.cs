@@ -46,7 +46,7 @@ internal sealed class LaneTable(
     public BackgroundWorkTracker BackgroundWork => backgroundWork;
 
     /// <summary>Resumes the callers whose calls have ended.</summary>
-    public WorkChain Callers { get; } = new(host.ThreadTime) { WatchdogDelay = BlockingCheck.DelayAt };
+    public OrderedWorkQueue Callers { get; } = new(host.ThreadTime) { WatchdogDelay = BlockedThreadTimer.DelayAt };
 
     public WriteCoalescer Scheduled { get; } =
         new(host.ThreadTime, static marker => ThreadPool.UnsafeQueueUserWorkItem(marker, preferLocal: true), host.Defer);
@@ -76,7 +76,7 @@ internal sealed class LaneTable(
         return recipient.Member is not null ? GetOrCreatePeer(recipient.Instance) : null;
     }
 
-    public PathFinder? FindPaths(NodeInstance node) => _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node ? peer.Lane.Paths : null;
+    public RelayPathProber? FindPaths(NodeInstance node) => _peers.TryGetValue(node.Id, out var peer) && peer.Instance == node ? peer.Lane.Paths : null;
 
     /// <summary>Handles a packet that begins with the header of a lane.</summary>
     public void OnPacket(in MessageOrigin origin, ReadOnlySpan<byte> header, ReadOnlySpan<byte> messages, MessageIntake intake)

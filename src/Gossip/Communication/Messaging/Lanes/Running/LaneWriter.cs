@@ -9,7 +9,7 @@ namespace Gossip.Messaging;
 /// A caller makes at most one write, and none during a burst. The rest of a transmission is deferred: behind the grains of a burst, behind its other
 /// callers, or else to the thread pool. Any thread may take over a deferred transmission, and the first one makes it.
 /// </remarks>
-internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IChainedWork
+internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDriver lane) : IThreadPoolWorkItem, IOrderedWorkItem
 {
     /// <summary>The largest number of frames that share a system call.</summary>
     private const int MaxFramesPerWrite = 16;
@@ -77,7 +77,7 @@ internal sealed class LaneWriter(LaneTable table, NodeInstance target, LaneDrive
         }
     }
 
-    int IChainedWork.Run()
+    int IOrderedWorkItem.Run()
     {
         TakeOver(LaneUrgency.Complete);
         return 0;

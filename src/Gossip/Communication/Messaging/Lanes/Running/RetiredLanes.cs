@@ -2,13 +2,13 @@ using Gossip.Primitives;
 
 namespace Gossip.Messaging;
 
-/// <summary>Keeps the <see cref="LaneNumbers"/> of the nodes that were forgotten last. Not thread-safe.</summary>
+/// <summary>Keeps the <see cref="LaneSequenceNumbers"/> of the nodes that were forgotten last. Not thread-safe.</summary>
 internal sealed class RetiredLanes(int capacity)
 {
     /// <summary>A lane that was used more recently is kept. Its node may be returning, or may send through a relay.</summary>
     private static readonly TimeSpan MinIdleTime = TimeSpan.FromMinutes(1);
 
-    private readonly OrderedDictionary<NodeInstance, LaneNumbers> _numbers = [];
+    private readonly OrderedDictionary<NodeInstance, LaneSequenceNumbers> _numbers = [];
 
     public bool TryRetire(LanePeer peer, Instant now)
     {

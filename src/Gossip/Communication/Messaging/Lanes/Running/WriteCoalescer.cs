@@ -25,7 +25,7 @@ internal sealed class WriteCoalescer(TimeProvider time, Action<IThreadPoolWorkIt
     private ITimer? _alarm;
     private bool _isAlarmSet;
     private Instant _releaseAt;
-    private SharedInstant _busyUntil = new(Instant.LongAgo);
+    private AtomicInstant _busyUntil = new(Instant.LongAgo);
     private int _markers;
 
     /// <summary>Null unless the caller resumes on a scheduler of its own.</summary>
@@ -123,7 +123,7 @@ internal sealed class WriteCoalescer(TimeProvider time, Action<IThreadPoolWorkIt
         {
             _isAlarmSet = true;
             _alarm ??= CreateAlarm();
-            _alarm.Change(BlockingCheck.DelayAt(now), Timeout.InfiniteTimeSpan);
+            _alarm.Change(BlockedThreadTimer.DelayAt(now), Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -8,7 +8,7 @@ namespace Gossip.Messaging;
 /// <param name="readCommon">Reads the common form.</param>
 internal readonly struct BundleReader<T>(TypeCheckingCodec orleans, PayloadBundle bundle, Func<T> readCommon)
 {
-    public T Read(ValueUse use)
+    public T Read(ValuePurpose use)
     {
         T value;
         try
@@ -20,7 +20,7 @@ internal readonly struct BundleReader<T>(TypeCheckingCodec orleans, PayloadBundl
             return readCommon(); // the writer has its own copy of a type, in an assembly that this program lacks
         }
 
-        return use == ValueUse.Stored ? Fill(value) : value;
+        return use == ValuePurpose.Stored ? Fill(value) : value;
     }
 
     /// <summary>Only the common form has the members that had no <c>[Id]</c>. A program that reads an entry and writes it again must not erase them.</summary>

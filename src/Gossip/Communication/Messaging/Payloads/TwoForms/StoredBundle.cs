@@ -54,7 +54,7 @@ internal static class StoredBundle
             return null;
         }
 
-        second = SharedTexts.Read(fields.Span, first);
+        second = BundleDeduplicator.Read(fields.Span, first);
         return bundle;
     }
 

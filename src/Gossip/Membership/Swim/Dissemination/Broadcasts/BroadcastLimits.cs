@@ -11,7 +11,7 @@ internal static class BroadcastLimits
 
     /// <summary>
     /// The maximum number of broadcasts kept per origin (sending node). The messaging layer detects duplicates by remembering each sender's last 1024 message
-    /// numbers (<c>DeliveryWindows</c>), and this limit is half of that.
+    /// numbers (<c>DuplicateDetector</c>), and this limit is half of that.
     /// </summary>
     /// <remarks>
     /// The other half allows for message numbers that were used up by abandoned sends. A receiver can therefore always tell whether it has already handled

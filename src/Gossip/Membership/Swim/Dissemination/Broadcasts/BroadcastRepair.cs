@@ -8,8 +8,8 @@ namespace Gossip.Swim;
 /// keep, grouped by origin (sending node). The receiver of a digest requests the broadcasts that it lacks.
 /// </summary>
 /// <remarks>
-/// In each round, a node sends a digest to a random member and to one of its two neighbours on the <see cref="Ring"/>. The neighbours ensure that no member
-/// is left out for long. A node that keeps no broadcasts sends no digests, unless it has just joined.
+/// In each round, a node sends a digest to a random member and to one of its two neighbours on the <see cref="MemberRing"/>. The neighbours ensure that no
+/// member is left out for long. A node that keeps no broadcasts sends no digests, unless it has just joined.
 /// </remarks>
 internal sealed class BroadcastRepair : IEnginePart
 {
@@ -194,7 +194,7 @@ internal sealed class BroadcastRepair : IEnginePart
         _newcomerRounds = Math.Max(0, _newcomerRounds - 1);
         _nextRound = now + WithJitter(_interval);
         _interval = TimeSpan.Min(_interval * 2, _timing.LongestInterval);
-        var (before, after) = Ring.Neighbours(_context.Table);
+        var (before, after) = MemberRing.Neighbours(_context.Table);
         _useSuccessor = !_useSuccessor;
         var neighbour = _useSuccessor ? after : before;
         SendDigest(neighbour, mayDial: true);

@@ -179,7 +179,7 @@ internal sealed class Broadcasts(EngineContext context, BroadcastWindow window, 
     /// </summary>
     private void SendToNeighbours(byte[] body)
     {
-        var (before, after) = Ring.Neighbours(context.Table);
+        var (before, after) = MemberRing.Neighbours(context.Table);
         foreach (var neighbour in (ReadOnlySpan<Member?>)[before, after == before ? null : after])
         {
             if (neighbour is not null)

@@ -105,7 +105,7 @@ internal sealed class DatagramPaths(EngineContext context, MembershipRules rules
         }
     }
 
-    /// <summary>Notes the way that any acknowledgement arrived. Returns false if it is not for a ping that this class sent.</summary>
+    /// <summary>Records the way that any acknowledgement arrived. Returns false if it is not for a ping that this class sent.</summary>
     public bool OnAck(in ProbeMessage ack, in PacketSource source, Member? sender)
     {
         var answers = ack.Sequence - CheckSequence;

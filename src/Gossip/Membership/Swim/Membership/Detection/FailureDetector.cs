@@ -22,7 +22,7 @@ internal sealed class FailureDetector : IEnginePart
     private readonly MembershipRules _rules;
     private readonly ProbeSchedule _schedule;
     private readonly DatagramPaths _paths;
-    private readonly Verdicts _verdicts;
+    private readonly MemberVerdictTracker _verdicts;
     private readonly ExtendedProbe _extendedProbe;
     private readonly List<Probe> _probes = [];
     private readonly Stack<Probe> _pool = []; // a pool of finished probes, so that constant probing does not allocate
@@ -32,7 +32,7 @@ internal sealed class FailureDetector : IEnginePart
     private ulong _sequence;
     private Instant _nextProbe = Instant.Never;
 
-    public FailureDetector(EngineContext context, MembershipRules rules, ProbeSchedule schedule, DatagramPaths paths, Verdicts verdicts)
+    public FailureDetector(EngineContext context, MembershipRules rules, ProbeSchedule schedule, DatagramPaths paths, MemberVerdictTracker verdicts)
     {
         _context = context;
         _rules = rules;

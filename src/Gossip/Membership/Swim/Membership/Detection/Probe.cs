@@ -33,7 +33,7 @@ internal sealed class Probe(Member target)
     /// <summary>What a <see cref="ExtendedProbe"/> has asked. After any question, the acknowledgement of any member counts.</summary>
     public ExtendedProbeQuery Asked { get; set; }
 
-    /// <summary>Whether the roll call went to all members, and not only to a sample.</summary>
+    /// <summary>Whether the extended probe went to all members, and not only to a sample.</summary>
     public bool HasAskedAll { get; set; }
 
     /// <summary>The members that were asked to probe the target, and whether each of them reported that the target did not answer (a nack).</summary>

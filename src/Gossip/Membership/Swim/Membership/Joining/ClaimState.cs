@@ -12,7 +12,7 @@ internal enum ClaimState
     /// <summary>It has started, but has met no member, and is no majority.</summary>
     Alone,
 
-    /// <summary>It keeps its id for good. A node that cannot vote begins here.</summary>
+    /// <summary>It keeps its id permanently. A node that cannot vote begins here.</summary>
     Held,
 
     /// <summary>It must stop.</summary>

@@ -138,7 +138,7 @@ internal sealed class IdentityClaim
     public void OnOutdated(in NodeEndpoint current) => OnDuplicate(new(current, _grounds.ReplicaId, Unbeatable) { HasDecided = true });
 
     /// <summary>Decides how the start goes on, after each seed has answered or failed.</summary>
-    public ClaimStep OnSeedsTried(SeedRound round)
+    public ClaimStep OnSeedsTried(SeedJoinResults round)
     {
         var step = State == ClaimState.Outranked ? ChooseWhenOutranked(round) : ChooseWhenJoining(round);
         if (step == ClaimStep.Run)
@@ -210,10 +210,10 @@ internal sealed class IdentityClaim
     }
 
     /// <summary>A node that members have already accepted would stay in their views while it waits.</summary>
-    private ClaimStep ChooseWhenOutranked(SeedRound round) => _grounds.IsNew && !round.IsAccepted ? ClaimStep.AwaitStop : ClaimStep.Yield;
+    private ClaimStep ChooseWhenOutranked(SeedJoinResults round) => _grounds.IsNew && !round.IsAccepted ? ClaimStep.AwaitStop : ClaimStep.Yield;
 
     /// <summary>Members refuse the id just after a crash too. They then probe the earlier process, and accept the next attempt.</summary>
-    private ClaimStep ChooseWhenJoining(SeedRound round)
+    private ClaimStep ChooseWhenJoining(SeedJoinResults round)
     {
         if (_grounds.MayBeCopy && round.AwaitsSeeds)
         {
@@ -277,4 +277,4 @@ internal readonly record struct ClaimEvidence(Guid ReplicaId, byte Rank, bool Ma
 /// <param name="AwaitsSeeds">Whether no seed has accepted the node, some cannot be reached, and the timeout of a join has not passed.</param>
 /// <param name="IsAccepted">Whether the node lists any other member.</param>
 /// <param name="HasMembers">Whether one of them is present.</param>
-internal readonly record struct SeedRound(TimeSpan Waited, bool IsRefused, bool AwaitsSeeds, bool IsAccepted, bool HasMembers);
+internal readonly record struct SeedJoinResults(TimeSpan Waited, bool IsRefused, bool AwaitsSeeds, bool IsAccepted, bool HasMembers);

@@ -7,9 +7,9 @@ namespace Gossip.Swim;
 /// </summary>
 /// <remarks>
 /// A dead member is pinged for as long as it stays in the member table (<see cref="ProtocolTiming.TombstoneRetention"/>). After that,
-/// <see cref="FormerMembers"/> tries to join its address.
+/// <see cref="RemovedMemberAddresses"/> tries to join its address.
 /// </remarks>
-internal sealed class Reconnector(EngineContext context, FailureDetector detector, FormerMembers former) : IEnginePart
+internal sealed class Reconnector(EngineContext context, FailureDetector detector, RemovedMemberAddresses former) : IEnginePart
 {
     /// <summary>
     /// A member that has been dead for a time t is contacted again after t / 32, plus jitter. Attempts are frequent at first, and the interval always stays
@@ -26,7 +26,7 @@ internal sealed class Reconnector(EngineContext context, FailureDetector detecto
     private Instant _next = Instant.Never;
 
     /// <summary>
-    /// The time of the next round. If all known members are present and <see cref="FormerMembers"/> is empty, there is no deadline, so an idle process
+    /// The time of the next round. If all known members are present and <see cref="RemovedMemberAddresses"/> is empty, there is no deadline, so an idle process
     /// can sleep.
     /// </summary>
     public Instant NextDeadline => context.Table.PresentCount == context.Table.Count && former.Count == 0 ? Instant.Never : _next;

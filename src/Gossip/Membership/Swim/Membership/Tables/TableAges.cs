@@ -20,7 +20,7 @@ internal sealed class TableAges
 
     private volatile ImmutableDictionary<ulong, Instant> _createdAt = [];
 
-    /// <summary>Notes that a table has existed at a time.</summary>
+    /// <summary>Records that a table has existed at a time.</summary>
     public void OnExisted(TableIdTag table, Instant time)
     {
         var known = _createdAt;
@@ -47,4 +47,4 @@ internal sealed class TableAges
 /// <summary>Another table without data directories, whose nodes have become members.</summary>
 /// <param name="Table">See <see cref="TableIdTag.Table"/>.</param>
 /// <param name="IsOlder">Whether it was created before this node's table.</param>
-internal readonly record struct RivalTable(ulong Table, bool IsOlder);
+internal readonly record struct ConflictingTable(ulong Table, bool IsOlder);

@@ -33,11 +33,11 @@ internal sealed class TableAnnouncer(EngineContext context, JoinRequester join, 
 
     public Instant NextDeadline => context.Self.State == MemberState.Left ? Instant.Never : Instant.Min(_nextCall, _nextRivalCall);
 
-    private TableGuard Guard => context.Guard;
+    private ClusterMergeGuard Guard => context.Guard;
 
     private Instant Now => context.Now.Time;
 
-    public void SetTable(OwnTable? table)
+    public void SetTable(LocalTableInfo? table)
     {
         Guard.SetOwn(table);
         if (table is { Founders.Count: > 0 })

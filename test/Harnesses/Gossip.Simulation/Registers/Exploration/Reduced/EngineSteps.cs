@@ -94,7 +94,7 @@ internal sealed class EngineSteps
             var acceptor = new ExploredAcceptor(_bug, name);
             if (seats.Contains(name))
             {
-                acceptor.Handle(new Install(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = name });
+                acceptor.Handle(new InstallRequest(Ballot.None, opening) { Register = opening.GetRegisterId(default), To = name });
             }
 
             return Acceptors.Add(acceptor);
@@ -169,7 +169,7 @@ internal sealed class EngineSteps
         var sent = Requests[request];
         var part = EngineState.Copy(Acceptors[acceptor]);
         var reply = part.Handle(sent.Request);
-        if (IgnoresEncodings && reply is NeedsBase && sent.Request is Accept needed)
+        if (IgnoresEncodings && reply is MissingBaseReply && sent.Request is Accept needed)
         {
             reply = part.Handle(needed with { Delta = ValueDelta.Of(Values[needed.Delta.After]) });
         }
@@ -177,7 +177,7 @@ internal sealed class EngineSteps
         var vote = (sent.Request, reply) switch
         {
             (Accept accept, Accepted) => new OpenVote(accept.Ballot, part.Port.Acceptor.Value!, 1 << sent.Acceptor),
-            (Install { Accepted.IsNone: false } install, Installed) when part.Port.Acceptor.AcceptedBallot == install.Accepted =>
+            (InstallRequest { Accepted.IsNone: false } install, InstallReply) when part.Port.Acceptor.AcceptedBallot == install.Accepted =>
                 new OpenVote(install.Accepted, part.Port.Acceptor.Value!, 1 << sent.Acceptor),
             _ => (OpenVote?)null,
         };
@@ -187,7 +187,7 @@ internal sealed class EngineSteps
             given = given with { Belongs = Belonging.Past };
         }
 
-        return new Handled(Acceptors.Add(part), Replies.Add(given), given.IsTagged, reply is Moved, vote is { } accepted ? NumberOf(accepted) : -1);
+        return new Handled(Acceptors.Add(part), Replies.Add(given), given.IsTagged, reply is EpochEndedReply, vote is { } accepted ? NumberOf(accepted) : -1);
     }
 
     /// <summary>Gets the effect of a reply on a proposer.</summary>

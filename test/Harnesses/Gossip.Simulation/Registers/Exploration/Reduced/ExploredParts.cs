@@ -33,7 +33,7 @@ internal sealed record SentRequest(int Proposer, int Acceptor, AcceptorRequest R
         Request is Accept accept && (accept.Delta.Full?.NextConfiguration is not null || accept.Delta.Batches.Any(batch => !batch.Seal.IsEmpty));
 
     /// <summary>Whether it does not change later answers of the acceptor.</summary>
-    public bool IsRead => Request is Query or Stage;
+    public bool IsRead => Request is Query or StageRequest;
 
     /// <summary>Gets this request after the end of its phase. Its reply no longer matters, so the value that the proposer knows is removed.</summary>
     public SentRequest Past() =>
@@ -49,12 +49,12 @@ internal sealed record SentRequest(int Proposer, int Acceptor, AcceptorRequest R
 internal sealed record SentReply(int Proposer, int Acceptor, AcceptorReply Reply, Belonging Belongs)
 {
     /// <summary>Whether a proposer ignores the reply if its tag is not the current one.</summary>
-    public bool IsTagged => Reply is Promise or Accepted or Rejected or Installed or Staged or Paxos.Report;
+    public bool IsTagged => Reply is Promise or Accepted or Rejected or InstallReply or StageReply or Paxos.QueryReply;
 
     /// <summary>
     /// Whether a second copy in the same phase has no effect. A proposer stores votes and refusals in a set, and takes the higher of two rounds.
     /// </summary>
-    public bool IsIdempotent => Reply is Promise { Delta.Full: not null } or Accepted or Rejected or Staged or Paxos.Report or Moved;
+    public bool IsIdempotent => Reply is Promise { Delta.Full: not null } or Accepted or Rejected or StageReply or Paxos.QueryReply or EpochEndedReply;
 
     public override string ToString() => $"a{Acceptor}->p{Proposer} {Reply.GetType().Name} ({Belongs})";
 }

@@ -210,9 +210,9 @@ internal sealed partial class ReducedWorlds
             Promise => sent.Belongs == Belonging.Phase && proposer.IsPreparing,
             Accepted => sent.Belongs == Belonging.Phase && proposer.IsAccepting,
             Rejected => sent.Belongs == Belonging.Phase && (proposer.IsPreparing || proposer.IsAccepting),
-            Installed => sent.Belongs == Belonging.Phase && !proposer.IsResting,
-            Staged or Paxos.Report => sent.Belongs == Belonging.Staging && proposer.IsStaging,
-            NeedsBase or Moved => !IsDone(sent.Proposer, proposer),
+            InstallReply => sent.Belongs == Belonging.Phase && !proposer.IsResting,
+            StageReply or Paxos.QueryReply => sent.Belongs == Belonging.Staging && proposer.IsStaging,
+            MissingBaseReply or EpochEndedReply => !IsDone(sent.Proposer, proposer),
             _ => true,
         };
         return isAlive && !(sent.IsIdempotent && _next.IndexOf(message, _firstMessage, kept - _firstMessage) >= 0);

@@ -177,7 +177,7 @@ internal sealed partial class ReducedWorlds
     {
         foreach (var settled in answers)
         {
-            if (settled.Verdict == Verdict.Decided && !_steps.Values.IsIn(settled.Value!, latest))
+            if (settled.Status == ProposalStatus.Decided && !_steps.Values.IsIn(settled.Value!, latest))
             {
                 throw new ViolationException(ExploredWorld.Rule, $"a change was called decided with {settled.Value!.Position}, which was not chosen");
             }

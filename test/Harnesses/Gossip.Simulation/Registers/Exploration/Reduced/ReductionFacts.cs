@@ -19,7 +19,7 @@ internal readonly struct RequestFacts(SentRequest sent, int past, int probe, int
 
     public bool IsAccept { get; } = sent.Request is Accept;
 
-    public bool IsInstall { get; } = sent.Request is Install;
+    public bool IsInstall { get; } = sent.Request is InstallRequest;
 
     /// <summary>Whether it does not change later answers of the acceptor.</summary>
     public bool IsRead { get; } = sent.IsRead;
