@@ -31,6 +31,18 @@ public sealed class MembersTests(ToolCluster cluster) : IClassFixture<ToolCluste
     }
 
     [Fact]
+    public async Task Member_of_0_13_in_the_view_is_no_cluster_that_the_tool_has_joined()
+    {
+        await using var nodes = new LocalCluster(static options => options.Features = (Swim.NodeFeatures)0xFFF);
+        await nodes.AddAsync();
+        var second = await nodes.AddAsync();
+        await nodes.FormedAsync();
+
+        Assert.Equal(2, second.View.Members.Length);
+        Assert.False(MemberHelpers.SeesOthers(second));
+    }
+
+    [Fact]
     public async Task Seed_that_falls_silent_during_the_join_is_named()
     {
         await using var nodes = new LocalCluster();

@@ -3,7 +3,8 @@ namespace Gossip.Tool;
 /// <summary>Selects and formats members for output.</summary>
 internal static class MemberHelpers
 {
-    public static bool SeesOthers(GossipNode node) => node.View.Members.Any(static member => !member.IsLocal);
+    /// <summary>A node of 0.13 does not count. It can ping a client that has just refused it, and so appear in its view.</summary>
+    public static bool SeesOthers(GossipNode node) => node.View.Members.Any(static member => !member.IsLocal && !member.IsTooOld);
 
     /// <summary>Gets the members in a node's view. A client appears in its own view but is not a member, so it is left out.</summary>
     public static IEnumerable<ClusterMember> Members(GossipNode node) => node.View.Members.Where(member => !member.IsLocal || IsMember(node));

@@ -134,6 +134,14 @@ public sealed class RefusedNodeTests
             "it withdrew its request to join"
         },
         {
+            "a host of 0.13",
+            options => options.Features = (Swim.NodeFeatures)0xFFF,
+            _ => { },
+            JoinFailure.VersionMismatch,
+            "Update all nodes to 0.14 first",
+            "update this node to 0.14 first"
+        },
+        {
             "TLS there only",
             _ => { },
             Tls(),

@@ -199,7 +199,7 @@ internal sealed class JoinRequester(
         var isTooOld = reply.TryReadStatement(header.Sender, out var own) && JoinCompatibility.IsTooOld(own.Features, context.Self.Features);
         if ((isTooOld ? $"the other node {JoinCompatibility.TooOldReason}" : compatibility.GetMismatchReason(reply, "the other node")) is { } mismatch)
         {
-            Withdraw(reply.Token, host, JoinStatus.VersionMismatch);
+            Withdraw(reply.Token, host, JoinStatus.VersionMismatch, isTooOld ? JoinCompatibility.TooOldNotice : context.Options.ApplicationVersion);
             _pending.Remove(reply.Token);
             Complete(reply.Token, host, JoinStatus.VersionMismatch, header.Sender, mismatch);
             return false;
@@ -221,7 +221,7 @@ internal sealed class JoinRequester(
 
         if (!context.Options.IsClient && compatibility.FindNewerCopy(reply, header.Sender) is { } current)
         {
-            Withdraw(reply.Token, host, JoinStatus.OutdatedCopy, current);
+            Withdraw(reply.Token, host, JoinStatus.OutdatedCopy, context.Options.ApplicationVersion, current);
             _pending.Remove(reply.Token);
             Complete(reply.Token, host, JoinStatus.NotReady, header.Sender, "the node there runs on an outdated copy of a member's data directory");
             return false;
@@ -306,10 +306,10 @@ internal sealed class JoinRequester(
     }
 
     /// <summary>Tells the host why this node withdraws its request, so that the host frees the reserved slot.</summary>
-    private void Withdraw(long token, in NodeEndpoint host, JoinStatus status, MemberStatement? described = null)
+    private void Withdraw(long token, in NodeEndpoint host, JoinStatus status, string version, MemberStatement? described = null)
     {
         var writer = context.Packets.BeginFrame(JoinMessage.MaxPacketSize);
-        JoinMessage.Write(ref writer, MessageKind.JoinReply, (ulong)token, status, 0, context.Options.Versions, context.Options.ApplicationVersion, described);
+        JoinMessage.Write(ref writer, MessageKind.JoinReply, (ulong)token, status, 0, context.Options.Versions, version, described);
         context.Packets.SendFrame(ref writer, host);
     }
 
