@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Gossip;
 using Newtonsoft.Json;
 
 namespace Orleans.Clustering.Gossip;
@@ -9,8 +8,8 @@ namespace Orleans.Clustering.Gossip;
 /// <summary>Lends Newtonsoft.Json its buffers.</summary>
 internal sealed class CharPool : IArrayPool<char>
 {
-    /// <summary>Twice the largest state. The pool would keep a larger array, which only a refused state needs.</summary>
-    private const int MaxKept = 2 * GossipStore.MaxValueSize;
+    /// <summary>The pool keeps an array of each size for each thread, so those of a few large states would take tens of megabytes.</summary>
+    private const int MaxKept = 128 * 1024;
 
     public static CharPool Shared { get; } = new();
 
