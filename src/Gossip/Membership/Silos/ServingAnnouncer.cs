@@ -3,7 +3,7 @@ using Gossip.Runtime;
 namespace Gossip.Silos;
 
 /// <summary>Translates between the state that a silo announces and its signals on the wire: <see cref="SiloMetadata"/>, system metadata and a notice.</summary>
-internal sealed class SiloStateAnnouncer(INodeContext node, SiloNoticeBroadcaster notices)
+internal sealed class ServingAnnouncer(INodeContext node, SiloNoticeBroadcaster notices)
 {
     /// <summary>The system metadata entry that repeats the notice of serving. It reaches a client that was changing its contact just then.</summary>
     private const string ServesKey = "serves";

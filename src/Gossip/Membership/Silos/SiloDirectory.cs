@@ -128,7 +128,7 @@ internal sealed class SiloDirectory(INodeContext node)
         Dictionary<NodeId, RoutingState> silos = [];
         foreach (var member in members)
         {
-            if (SiloStateAnnouncer.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
+            if (ServingAnnouncer.Read(member, _notices.GetValueOrDefault(member.Instance)) is { } announced)
             {
                 var state = SiloStateRule.Decide(announced, FindInOrleans(member));
                 silos[member.Id] = new RoutingState(state, SiloMetadata.IsCordoned(member))

@@ -3,7 +3,7 @@ namespace Gossip.Silos;
 /// <summary>Decides the state of a silo. Pure. The rows are those of "Which silo serves" in ARCHITECTURE.md.</summary>
 internal static class SiloStateRule
 {
-    /// <param name="announced">The state that the silo itself has announced: see <see cref="SiloStateAnnouncer"/>.</param>
+    /// <param name="announced">The state that the silo itself has announced: see <see cref="ServingAnnouncer"/>.</param>
     /// <param name="inOrleans">The state in this node's copy of Orleans' membership, or null if that does not list the silo.</param>
     public static SiloState Decide(SiloState announced, MessageHostState? inOrleans) => (announced, inOrleans) switch
     {

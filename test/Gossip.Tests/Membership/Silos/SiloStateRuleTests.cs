@@ -40,6 +40,6 @@ public sealed class SiloStateRuleTests
         };
         var notice = noticeOfStop is { } isStopping ? new SiloNotice(member.Instance, isStopping, 0) : null;
 
-        Assert.Equal(expected, $"{SiloStateAnnouncer.Read(member, notice)}");
+        Assert.Equal(expected, $"{ServingAnnouncer.Read(member, notice)}");
     }
 }

@@ -14,7 +14,7 @@ internal sealed class MessageHostLink
 
     private readonly INodeContext _node;
     private readonly SiloDirectory _directory;
-    private readonly SiloStateAnnouncer _signals;
+    private readonly ServingAnnouncer _signals;
     private readonly SilentSiloRequests _silences;
     private readonly Func<CancellationToken, Task>? _beforeServing;
     private TaskCompletionSource _deathNotice = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,7 +28,7 @@ internal sealed class MessageHostLink
         var requests = new SiloNoticeTransport(node, messaging);
         var notices = new SiloNoticeBroadcaster(node, _directory, subscriptions, requests.SendAsync);
         requests.Serve(notices);
-        _signals = new SiloStateAnnouncer(node, notices);
+        _signals = new ServingAnnouncer(node, notices);
         _silences = new SilentSiloRequests(messaging);
         _silences.Serve();
     }

@@ -95,13 +95,15 @@ internal sealed partial record Session(
 
     public static Session Empty { get; } = new(0, []);
 
-    public int Bytes { get; } = Overhead + Unknown.Length + SessionResult.SizeOf(Results.AsSpan());
+    public ImmutableArray<SessionResult> Results { get; init; } = IsAscending(Results) ? Results : Sort(Results);
 
-    private bool IsWellFormed()
+    public int Bytes => Overhead + Unknown.Length + SessionResult.SizeOf(Results.AsSpan());
+
+    private static bool IsAscending(ImmutableArray<SessionResult> results)
     {
-        for (var i = 1; i < Results.Length; i++)
+        for (var i = 1; i < results.Length; i++)
         {
-            if (Results[i - 1].Sequence >= Results[i].Sequence)
+            if (results[i - 1].Sequence >= results[i].Sequence)
             {
                 return false;
             }
@@ -109,6 +111,10 @@ internal sealed partial record Session(
 
         return true;
     }
+
+    /// <summary>The format allows any order. Of two results with the same number, the later one counts.</summary>
+    private static ImmutableArray<SessionResult> Sort(ImmutableArray<SessionResult> results) =>
+        [.. results.Reverse().DistinctBy(static result => result.Sequence).OrderBy(static result => result.Sequence)];
 }
 
 /// <summary>An entry of the results of a session.</summary>
