@@ -110,8 +110,8 @@ internal sealed class OrleansInternals
             grains.GetGrain(RendezvousOf($"{stream}")).AsReference(_rendezvous), stream, CancellationToken.None)!;
 
     /// <summary>Reads the stored state of that grain.</summary>
-    public Task<ReadOnlyMemory<byte>> ReadRowAsync(GossipGrainStorage storage, QualifiedStreamId stream) =>
-        storage.FindAsync(RendezvousName, RendezvousOf($"{stream}"), CancellationToken.None);
+    public Task<ReadOnlyMemory<byte>> ReadRowAsync(GossipGrainStorage storage, QualifiedStreamId stream, long neededVersion) =>
+        storage.FindAsync(RendezvousName, RendezvousOf($"{stream}"), neededVersion, CancellationToken.None);
 
     /// <summary>Gets the subscriptions in the result of <see cref="ReadRowAsync"/>.</summary>
     public PubSubSubscriptionState[] DecodeRow(GossipGrainStorage storage, QualifiedStreamId stream, ReadOnlyMemory<byte> row) =>

@@ -95,9 +95,9 @@ internal sealed class GossipGrainStorage(
     }
 
     /// <summary>Reads the bytes of a state for another than its grain. They are empty if there is none.</summary>
-    internal async Task<ReadOnlyMemory<byte>> FindAsync(string stateName, GrainId grainId, CancellationToken cancellationToken)
+    internal async Task<ReadOnlyMemory<byte>> FindAsync(string stateName, GrainId grainId, long neededVersion, CancellationToken cancellationToken)
     {
-        var entry = await store.Entries.GetAsync(KeyOf(stateName, grainId), cancellationToken).ConfigureAwait(false);
+        var entry = await store.Entries.GetAtLeastAsync(KeyOf(stateName, grainId), neededVersion, cancellationToken).ConfigureAwait(false);
         return entry?.Value.ReadBytes() ?? default;
     }
 

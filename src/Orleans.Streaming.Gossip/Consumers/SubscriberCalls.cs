@@ -13,6 +13,7 @@ namespace Orleans.Streaming.Gossip;
 /// <summary>Makes one attempt of a delivery, and tells the application about one that keeps failing. Thread-safe.</summary>
 internal sealed class SubscriberCalls(string provider, SubscriberDirectory directory, StreamLog log, IServiceProvider services)
 {
+    private readonly SubscriberAddresses _addresses = new(directory, services);
     private readonly OrleansInternals _orleans = services.GetRequiredService<OrleansInternals>();
     private readonly StreamTracing _tracing = services.GetRequiredService<StreamTracing>();
     private readonly IGrainFactory _grains = services.GetRequiredService<IGrainFactory>();
@@ -36,7 +37,7 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         }
 
         var stream = new QualifiedStreamId(provider, delivery.Stream.Id);
-        var (grain, subscription, consumer) = FindAddress(delivery, stream);
+        var (grain, subscription, consumer, _) = _addresses.Find(stream, subscriber);
         batches[0].ImportRequestContext();
         if (MayLackOurConsumer(grain) && delivery.Error is not TimeoutException)
         {
@@ -75,21 +76,6 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
             await ReportAsync(delivery, stream, error).ConfigureAwait(false);
             delivery.IsReported = true;
         }
-    }
-
-    /// <summary>Finding it costs a sixth of a delivery, so a queue keeps it until an attempt fails. Its class may have gone then.</summary>
-    private Address FindAddress(Delivery delivery, QualifiedStreamId stream)
-    {
-        var queue = delivery.Queue;
-        if (delivery.Failures == 0 && queue.Address is Address known)
-        {
-            return known;
-        }
-
-        var (grain, subscription) = directory.Locate(stream, queue.Subscriber);
-        var address = new Address(grain, subscription, _grains.GetGrain<IEventConsumer>(grain));
-        queue.Address = address;
-        return address;
     }
 
     /// <summary>A silo's own client cannot return. A silo that the table lacks has ended too, because it was there before it could subscribe.</summary>
@@ -164,6 +150,4 @@ internal sealed class SubscriberCalls(string provider, SubscriberDirectory direc
         async Task TellAsync(Exception notification) =>
             await _orleans.ReportErrorAsync(consumer, subscription, notification).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
-
-    private sealed record Address(GrainId Grain, GuidId Subscription, IEventConsumer Consumer);
 }

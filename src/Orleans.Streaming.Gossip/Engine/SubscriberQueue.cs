@@ -20,9 +20,6 @@ internal sealed class SubscriberQueue(StreamState stream, Subscriber subscriber)
     /// <summary>The delivery of the first batches. A queue has one at a time, which keeps its order.</summary>
     public Delivery? Delivery { get; set; }
 
-    /// <summary>What the host has found out about where to call. The engine does not read it.</summary>
-    public object? Address { get; set; }
-
     public bool HasFailed { get; set; }
 
     public void Add(UndeliveredBatch undelivered)

@@ -40,7 +40,7 @@ internal sealed class ImplicitSubscriberClasses(string provider, IServiceProvide
         // The first read may have begun before that version. The second has not, unless the store was replaced.
         for (var reads = 0; reads < 2 && Volatile.Read(ref _version) < version; reads++)
         {
-            await JoinRead().ConfigureAwait(false);
+            await JoinRead(version).ConfigureAwait(false);
         }
     }
 
@@ -91,17 +91,17 @@ internal sealed class ImplicitSubscriberClasses(string provider, IServiceProvide
         return _snapshot = new Snapshot(version, stored, [.. ofSilos.Union(ofStore)]);
     }
 
-    private Task JoinRead()
+    private Task JoinRead(long version)
     {
         lock (_gate)
         {
-            return _reading = _reading.IsCompleted ? Task.Run(ReadAsync) : _reading;
+            return _reading = _reading.IsCompleted ? Task.Run(() => ReadAsync(version)) : _reading;
         }
     }
 
-    private async Task ReadAsync()
+    private async Task ReadAsync(long version)
     {
-        var answer = await _store.Source.ReadAllAsync(_cursor.Question, CancellationToken.None).ConfigureAwait(false);
+        var answer = await _store.Source.ReadAllAsync(_cursor.Question with { NeededVersion = version }, CancellationToken.None).ConfigureAwait(false);
         var stored = _stored;
         foreach (var (change, _, _) in _cursor.Read(answer))
         {

@@ -53,11 +53,14 @@ internal sealed class SubscriberDirectory
     /// <summary>Set if another storage has them. A read of that may be slow or cost money, so Orleans' grain answers from its memory.</summary>
     public RendezvousDeactivator? IdleGrains { get; }
 
-    /// <summary>Lists all that subscribed before the call, and the classes that were known at a version of the store. Throws if it cannot.</summary>
+    /// <summary>
+    /// Lists the subscribers at a version of the store or later, and never as they were before an earlier call. With version 0, it lists the explicit ones of
+    /// now. Throws if it cannot.
+    /// </summary>
     public async Task<HashSet<Subscriber>> FindAsync(StreamId stream, long version)
     {
         var catchingUp = Classes?.CatchUpAsync(version) ?? Task.CompletedTask;
-        var subscriptions = FindExplicitAsync(new QualifiedStreamId(_provider, stream));
+        var subscriptions = FindExplicitAsync(new QualifiedStreamId(_provider, stream), version);
         await Task.WhenAll(catchingUp, subscriptions).ConfigureAwait(false);
         HashSet<Subscriber> found = [.. Classes?.Match(stream.GetNamespace()).Select(Subscriber.OfClass) ?? []];
         foreach (var each in await subscriptions.ConfigureAwait(false))
@@ -90,11 +93,11 @@ internal sealed class SubscriberDirectory
         return (grain, PubSub.CreateSubscriptionId(stream, grain));
     }
 
-    private async Task<PubSubSubscriptionState[]> FindExplicitAsync(QualifiedStreamId stream)
+    private async Task<PubSubSubscriptionState[]> FindExplicitAsync(QualifiedStreamId stream, long version)
     {
         if (_rows is not null)
         {
-            return await _rows.ReadAsync(stream).ConfigureAwait(false);
+            return await _rows.ReadAsync(stream, version).ConfigureAwait(false);
         }
 
         if (IdleGrains is null)

@@ -14,9 +14,9 @@ internal sealed class SubscriptionRows(GossipGrainStorage storage, OrleansIntern
     private readonly ConcurrentDictionary<StreamId, Row> _decoded = [];
     private long _bytes;
 
-    public async Task<PubSubSubscriptionState[]> ReadAsync(QualifiedStreamId stream)
+    public async Task<PubSubSubscriptionState[]> ReadAsync(QualifiedStreamId stream, long neededVersion)
     {
-        var bytes = await orleans.ReadRowAsync(storage, stream).ConfigureAwait(false);
+        var bytes = await orleans.ReadRowAsync(storage, stream, neededVersion).ConfigureAwait(false);
         if (bytes.IsEmpty)
         {
             return [];

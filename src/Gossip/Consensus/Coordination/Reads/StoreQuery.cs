@@ -48,6 +48,11 @@ internal sealed partial record StoreQuery(
     /// <summary>For a further page: the state of the first one, if this node holds it. It is not sent.</summary>
     public CoordinationState? State { get; init; }
 
+    /// <summary>
+    /// If above 0, the caller needs only this version and what this node has read so far, so the <see cref="NewestRead"/> may answer. It is not sent.
+    /// </summary>
+    public long NeededVersion { get; init; }
+
     /// <summary>The lowest key or name of a lock that a list can begin with.</summary>
     private string FirstName => string.CompareOrdinal(From, Key) > 0 ? From : Key;
 

@@ -13,6 +13,7 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(NodeId Source, ulong Tag), TaskCompletionSource<ReadOnlyMemory<byte>>> _pages = [];
+    private readonly NewestRead _newest = new();
     private ulong _lastTag;
 
     public async ValueTask<StoreQueryResult> ReadAsync(StoreQuery question, CancellationToken cancellationToken)
@@ -28,6 +29,11 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
                 ?? throw new CoordinationUnavailableException(
                     $"The list is incomplete, because node {question.Source.DisplayName} has stopped, or its snapshot has expired. "
                     + $"A voter keeps a snapshot for {ReadHandler.Retention.TotalSeconds:0} s after each page. Read the list again.", mayHaveHappened: false);
+        }
+
+        if (question.NeededVersion > 0 && _newest.Find(question.NeededVersion) is var (newest, incarnation))
+        {
+            return Answer(question, newest, incarnation);
         }
 
         var answer = Read(question, await register.AskAsync(question, timeout, cancellationToken).ConfigureAwait(false));
@@ -47,12 +53,15 @@ internal sealed class NodeReads(INodeContext node, RegisterHost register, TimeSp
         if (result.Value is { State: CoordinationState state } value)
         {
             var answer = Answer(question, state, value.HistoryId.Incarnation);
+            _newest.Record(answer, state);
             return state.IsClockOlderThan(startedAt) ? answer with { NeedsRound = true } : answer;
         }
 
-        return Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
+        var remote = Decode(result.Result, result.Source) ?? throw new CoordinationUnavailableException(
             $"Node {result.Source.DisplayName} does not support this kind of read. Upgrade all nodes to the library version that this node runs.",
             mayHaveHappened: false);
+        _newest.Record(remote, state: null);
+        return remote;
     }
 
     private static StoreQueryResult Answer(StoreQuery question, CoordinationState state, Guid incarnation)

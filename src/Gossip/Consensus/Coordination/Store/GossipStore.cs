@@ -62,13 +62,7 @@ public sealed class GossipStore : IGossipStore
     internal CoordinationSource Source => _source;
 
     /// <inheritdoc/>
-    public async Task<StoreEntry?> GetAsync(string key, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        ThrowIfReserved(key);
-        var answer = await _source.ReadAsync(new StoreQuery(ReadKind.Entry, key), cancellationToken).ConfigureAwait(false);
-        return ToPublicEntry(answer.Entries.FirstOrDefault(Shows));
-    }
+    public Task<StoreEntry?> GetAsync(string key, CancellationToken cancellationToken = default) => GetAtLeastAsync(key, version: 0, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<StoreEntry>> ListAsync(string prefix = "", CancellationToken cancellationToken = default)
@@ -169,6 +163,15 @@ public sealed class GossipStore : IGossipStore
         options ??= new ImportOptions();
         ArgumentNullException.ThrowIfNull(options.Prefix, nameof(options));
         return new StoreImport(Unrestricted, _source, options, cancellationToken).RunAsync(source, _node.TimeProvider.GetUtcNow());
+    }
+
+    /// <summary>Reads an entry, with <paramref name="version"/> as the <see cref="StoreQuery.NeededVersion"/>.</summary>
+    internal async Task<StoreEntry?> GetAtLeastAsync(string key, long version, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        ThrowIfReserved(key);
+        var answer = await _source.ReadAsync(new StoreQuery(ReadKind.Entry, key) { NeededVersion = version }, cancellationToken).ConfigureAwait(false);
+        return ToPublicEntry(answer.Entries.FirstOrDefault(Shows));
     }
 
     /// <summary>Enumerates the entries with a prefix from one key on, and before another.</summary>

@@ -37,6 +37,23 @@ public sealed class NodeReadsTests
     }
 
     [Fact]
+    public async Task Read_that_needs_only_a_version_which_the_node_has_read_asks_no_voter()
+    {
+        await using var cluster = await MemoryNodes.StartAsync(Voters);
+        var store = cluster["a"].Store;
+        var written = (await cluster.RunAsync(store.SetAsync("k", "one", Token), Token))!;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10), Token);
+        await cluster.RunAsync(store.GetAsync("other", Token), Token);
+
+        var known = store.GetAtLeastAsync("k", written.Version, Token);
+        Assert.True(known.IsCompletedSuccessfully);
+        Assert.Equal(written.Version, (await known)!.Version);
+
+        var later = (await cluster.RunAsync(cluster["b"].Store.SetAsync("k", "two", Token), Token))!;
+        Assert.Equal(later.Version, (await cluster.RunAsync(store.GetAtLeastAsync("k", later.Version, Token), Token))!.Version);
+    }
+
+    [Fact]
     public async Task Voter_reads_a_further_page_of_its_own_snapshot()
     {
         await using var cluster = await MemoryNodes.StartAsync("a");
