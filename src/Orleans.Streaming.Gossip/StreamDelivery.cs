@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip;
+using Gossip.Coordination;
 using Gossip.Operations;
 using Gossip.Silos;
 using Microsoft.Extensions.DependencyInjection;
@@ -164,9 +165,18 @@ internal sealed class StreamDelivery : ILifecycleParticipant<ISiloLifecycle>, ID
 
     private async Task WatchClassesAsync(CancellationToken stop)
     {
-        await foreach (var _ in _node.Store.Unrestricted.WatchAsync(ClassRecord.PrefixOf(_provider), cancellationToken: stop).ConfigureAwait(false))
+        var cursor = new WatchCursor(ClassRecord.PrefixOf(_provider), position: 0);
+        await foreach (var answer in _node.Store.Source.WatchAsync(_node.Context, () => cursor.Question, stop).ConfigureAwait(false))
         {
-            await _directory.Classes!.CatchUpAsync(long.MaxValue).ConfigureAwait(false);
+            if (cursor.Read(answer).ToList() is not [])
+            {
+                await _directory.Classes!.CatchUpAsync(long.MaxValue).ConfigureAwait(false);
+            }
+            else
+            {
+                // Each event wakes all watches of its node. This one would then ask the voters as often as events are written.
+                await Task.Delay(CheckPause, TimeProvider.System, stop).ConfigureAwait(false);
+            }
         }
     }
 }
