@@ -143,7 +143,7 @@ public sealed class DashboardIncidentTests
             Row("Silo_7", "Active", "10.0.0.1:11111@7", "web-1"),
             Row("Silo_8", "Dead", "10.0.0.2:11111@1", "web-2"),
         ];
-        var silos = DashboardSilo.List(rows).Select(static silo => new { name = silo.Name, status = silo.Status, address = silo.Address });
+        var silos = SiloViewModel.List(rows).Select(static silo => new { name = silo.Name, status = silo.Status, address = silo.Address });
 
         var shown = await page.EvaluateAsync<string[]>(
             "silos => { showLists({ ...latest, silos }); return [...at('silos').children].map(row => row.textContent); }", silos.ToArray());

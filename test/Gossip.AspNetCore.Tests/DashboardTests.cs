@@ -186,7 +186,7 @@ public sealed class DashboardTests
         await using var cluster = await GossipTestCluster.StartAsync("a");
         var node = cluster["a"];
         await node.UpdateAsync(static update => update.Set("a", new string('x', DashboardJson.MaxValueLength - 1) + "😀"), Cancel);
-        for (var number = 0; number <= DashboardTopic.MaxListed; number++)
+        for (var number = 0; number <= SubscriptionViewModel.MaxListed; number++)
         {
             await cluster.RunAsync(node.Topics.SubscribeAsync($"t.{number}", static (_, _) => default, Cancel), Cancel);
             await node.UpdateAsync(update => update.Set($"k{number % 40}", 1L), Cancel);
@@ -206,9 +206,9 @@ public sealed class DashboardTests
         AssertFields(table, "hasQuorum version diagnosis voters store");
         AssertFields(table.GetProperty("voters")[0], "id name address state isDurable");
         AssertFields(state.GetProperty("locks")[0], "name id holder address token isShared");
-        Assert.Equal((DashboardMember.MaxMetadata, 41), (member.GetProperty("metadata").GetArrayLength(), member.GetProperty("metadataCount").GetInt32()));
+        Assert.Equal((MemberViewModel.MaxMetadata, 41), (member.GetProperty("metadata").GetArrayLength(), member.GetProperty("metadataCount").GetInt32()));
         Assert.Equal(new string('x', DashboardJson.MaxValueLength - 1) + "…", member.GetProperty("metadata")[0].GetProperty("value").GetString());
-        Assert.Equal((DashboardTopic.MaxListed, true), (state.GetProperty("topics").GetArrayLength(), state.GetProperty("hasMoreTopics").GetBoolean()));
+        Assert.Equal((SubscriptionViewModel.MaxListed, true), (state.GetProperty("topics").GetArrayLength(), state.GetProperty("hasMoreTopics").GetBoolean()));
 
         static void AssertFields(JsonElement element, string names) =>
             Assert.Empty(names.Split(' ').Except(element.EnumerateObject().Select(static field => field.Name)));

@@ -54,26 +54,26 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
         await Task.WhenAll(members, locks, silos, silences, streams).ConfigureAwait(false);
 
         var held = await locks.ConfigureAwait(false);
-        var (topics, hasMoreTopics) = DashboardTopic.List(node.Topics, view);
+        var (topics, hasMoreTopics) = SubscriptionViewModel.List(node.Topics, view);
         var areSilosOfTable = SiloMembers.IsMembership(_silos, view);
         var living = node.Messages.HostLink.Silos; // read once, so that the statuses and the cordons agree
         var listedSilos = SiloMembers.WithCordons(areSilosOfTable ? SiloMembers.WithNodes(_silos, view) : SiloMembers.List(view, living), living);
         return state with
         {
             Members = [.. await members.ConfigureAwait(false)],
-            Table = table is null ? null : DashboardTable.Of(table),
-            Locks = [.. (held ?? []).Select(DashboardLock.Of)],
+            Table = table is null ? null : TableViewModel.Of(table),
+            Locks = [.. (held ?? []).Select(LockViewModel.Of)],
             AreLocksKnown = held is not null,
             AreSilosCurrent = !areSilosOfTable || await silos.ConfigureAwait(false),
             AreSilosOfGossip = !areSilosOfTable,
-            Silos = DashboardSilo.List([.. SiloMembers.WithSilences(listedSilos.Select(events.WithNode), await silences.ConfigureAwait(false))]),
+            Silos = SiloViewModel.List([.. SiloMembers.WithSilences(listedSilos.Select(events.WithNode), await silences.ConfigureAwait(false))]),
             Streams = await streams.ConfigureAwait(false),
             Topics = topics,
             HasMoreTopics = hasMoreTopics,
         };
     }
 
-    private static async Task<DashboardMember> ReadMemberAsync(GossipNode node, ClusterMember member, bool explain, CancellationToken cancellationToken)
+    private static async Task<MemberViewModel> ReadMemberAsync(GossipNode node, ClusterMember member, bool explain, CancellationToken cancellationToken)
     {
         var activity = member.IsPresent ? node.GetActivityAsync(member.Id, cancellationToken) : Task.FromResult<NodeActivity?>(null);
         var explanation = explain ? node.ExplainAsync(member.Id, cancellationToken) : Task.FromResult<Explanation?>(null);
@@ -81,7 +81,7 @@ internal sealed class DashboardReader(GossipDashboardOptions options, RecentEven
 
         var why = await explanation.ConfigureAwait(false);
         var reasons = why?.Evidence.Reverse().Select(item => new DashboardReason(item.Time.ToUnixTimeMilliseconds(), why.Describe(item))) ?? [];
-        return DashboardMember.Of(member, await activity.ConfigureAwait(false), [.. reasons]);
+        return MemberViewModel.Of(member, await activity.ConfigureAwait(false), [.. reasons]);
     }
 
     private static async Task<DashboardStreams?> ReadStreamsAsync(GossipNode node, CancellationToken cancellationToken)

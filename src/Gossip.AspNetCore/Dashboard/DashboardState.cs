@@ -14,17 +14,17 @@ namespace Gossip.AspNetCore;
 /// <param name="Events">The recent events, the latest first.</param>
 internal sealed record DashboardState(long Time, string State, bool AllowsChanges, string Cluster, ImmutableArray<DashboardEvent> Events)
 {
-    public ImmutableArray<DashboardMember> Members { get; init; } = [];
+    public ImmutableArray<MemberViewModel> Members { get; init; } = [];
 
     /// <summary>The status of the table and of the lock store, or null if the node has no table.</summary>
-    public DashboardTable? Table { get; init; }
+    public TableViewModel? Table { get; init; }
 
     /// <summary>The locks and leaderships that are held. Empty unless <see cref="AreLocksKnown"/>.</summary>
-    public ImmutableArray<DashboardLock> Locks { get; init; } = [];
+    public ImmutableArray<LockViewModel> Locks { get; init; } = [];
 
     public bool AreLocksKnown { get; init; }
 
-    public ImmutableArray<DashboardSilo> Silos { get; init; } = [];
+    public ImmutableArray<SiloViewModel> Silos { get; init; } = [];
 
     /// <summary>Whether <see cref="Silos"/> are current. If the table cannot be read, they are those of the last read.</summary>
     public bool AreSilosCurrent { get; init; }
@@ -32,7 +32,7 @@ internal sealed record DashboardState(long Time, string State, bool AllowsChange
     /// <summary>Whether <see cref="Silos"/> come from the members, as beside another clustering provider.</summary>
     public bool AreSilosOfGossip { get; init; }
 
-    public ImmutableArray<DashboardTopic> Topics { get; init; } = [];
+    public ImmutableArray<SubscriptionViewModel> Topics { get; init; } = [];
 
     public bool HasMoreTopics { get; init; }
 
@@ -58,7 +58,7 @@ internal sealed record DashboardReason(long Time, string Text);
 /// <param name="Stuck">The first of them.</param>
 /// <param name="HasMore">Whether there may be others.</param>
 /// <param name="Failures">A sentence for each silo that has not answered.</param>
-internal sealed record DashboardStreams(ImmutableArray<DashboardStream> Stuck, bool HasMore, string[] Failures)
+internal sealed record DashboardStreams(ImmutableArray<StreamViewModel> Stuck, bool HasMore, string[] Failures)
 {
     public const int MaxListed = 50;
 
@@ -66,7 +66,7 @@ internal sealed record DashboardStreams(ImmutableArray<DashboardStream> Stuck, b
 
     public static DashboardStreams Of(BacklogReply reply, DateTimeOffset now)
     {
-        var stuck = reply.Streams.Where(row => now - row.Since >= StuckAfter).Select(static row => new DashboardStream(
+        var stuck = reply.Streams.Where(row => now - row.Since >= StuckAfter).Select(static row => new StreamViewModel(
             DashboardJson.Shorten($"{row.Provider}/{row.Namespace}/{row.Stream}", DashboardJson.MaxMessageLength),
             row.Subscriber is null ? null : DashboardJson.Shorten(row.Subscriber, DashboardJson.MaxValueLength),
             row.Events,
@@ -76,10 +76,10 @@ internal sealed record DashboardStreams(ImmutableArray<DashboardStream> Stuck, b
     }
 }
 
-internal sealed record DashboardStream(string Name, string? Subscriber, long Events, long Since, string? Error);
+internal sealed record StreamViewModel(string Name, string? Subscriber, long Events, long Since, string? Error);
 
 /// <summary>A member, with the activity that it reported.</summary>
-internal sealed record DashboardMember(
+internal sealed record MemberViewModel(
     string Id,
     string Name,
     string Address,
@@ -100,7 +100,7 @@ internal sealed record DashboardMember(
     /// <summary>Whether its port refuses connections, or its connections were closed. A lost machine would only be silent.</summary>
     public bool HasEnded { get; init; }
 
-    public static DashboardMember Of(ClusterMember member, NodeActivity? activity, DashboardReason[] reasons) => new(
+    public static MemberViewModel Of(ClusterMember member, NodeActivity? activity, DashboardReason[] reasons) => new(
         DashboardJson.FormatId(member.Id),
         member.Id.DisplayName,
         member.WebAddress is null ? member.Address.ToString() : member.WebAddress.ToString(),
@@ -121,13 +121,13 @@ internal sealed record DashboardMember(
 }
 
 /// <summary>The status of a register: the table, or the lock store in the table's <see cref="Coordination"/>.</summary>
-internal sealed record DashboardTable(
-    bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<DashboardVoter> Voters, StoreUsage? Store, bool IsFounded, DashboardTable? Coordination)
+internal sealed record TableViewModel(
+    bool HasQuorum, long? Version, string Diagnosis, ImmutableArray<VoterViewModel> Voters, StoreUsage? Store, bool IsFounded, TableViewModel? Coordination)
 {
-    public static DashboardTable Of(TableStatus status) => new(
+    public static TableViewModel Of(TableStatus status) => new(
         status.HasQuorum, status.KnownVersion, status.Diagnosis,
         [.. status.Voters.Select(voter =>
-            new DashboardVoter(
+            new VoterViewModel(
                 DashboardJson.FormatId(voter.Node), voter.Node.DisplayName, voter.Address?.ToString(), voter.State.ToString(), voter.IsDurable)
             {
                 SecondsBehind = (long)voter.BehindFor.TotalSeconds,
@@ -137,23 +137,23 @@ internal sealed record DashboardTable(
         status.Coordination is { } locks ? Of(locks with { StoreUsage = null }) : null);
 }
 
-internal sealed record DashboardVoter(string Id, string Name, string? Address, string State, bool? IsDurable)
+internal sealed record VoterViewModel(string Id, string Name, string? Address, string State, bool? IsDurable)
 {
     public long SecondsBehind { get; init; }
 }
 
-internal sealed record DashboardLock(string Name, string Id, string Holder, string Address, long Token, bool IsShared)
+internal sealed record LockViewModel(string Name, string Id, string Holder, string Address, long Token, bool IsShared)
 {
-    public static DashboardLock Of(LockHolder held) =>
+    public static LockViewModel Of(LockHolder held) =>
         new(held.Name, DashboardJson.FormatId(held.Node.Id), held.Node.Id.DisplayName, held.Address, held.Token, held.IsShared);
 }
 
 /// <summary>An Orleans silo. Its address has no generation, and a silo whose row is unreadable has an empty name.</summary>
-internal sealed record DashboardSilo(string Name, string Status, string Address, string? Cordon, string? Silence = null)
+internal sealed record SiloViewModel(string Name, string Status, string Address, string? Cordon, string? Silence = null)
 {
-    public static ImmutableArray<DashboardSilo> List(IReadOnlyCollection<SiloEntry> silos) =>
+    public static ImmutableArray<SiloViewModel> List(IReadOnlyCollection<SiloEntry> silos) =>
     [
-        .. SiloGenerations.MarkEnded(silos).Select(static silo => new DashboardSilo(
+        .. SiloGenerations.MarkEnded(silos).Select(static silo => new SiloViewModel(
             DashboardJson.Shorten(silo.Node ?? silo.Name ?? "", DashboardJson.MaxValueLength),
             silo.Status,
             DashboardJson.Shorten(SiloMembers.EndpointOf(silo.Address), DashboardJson.MaxValueLength),

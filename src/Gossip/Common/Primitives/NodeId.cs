@@ -36,7 +36,7 @@ public readonly struct NodeId : IEquatable<NodeId>, IComparable<NodeId>, ISpanPa
     /// name, the <see cref="Prefix"/> follows, as in <c>web-1~01960f9b</c>. If no node in this process knows a name, the text is the prefix alone.
     /// </summary>
     /// <remarks>The text can change, for example when the name arrives. To store or compare nodes, use the identity itself.</remarks>
-    public string DisplayName => NodeNames.Find(this) ?? Prefix;
+    public string DisplayName => NodeNameLookup.Find(this) ?? Prefix;
 
     /// <summary>
     /// Derives the identity of a node from its name or address. A member without a data directory computes its own identity this way, unless its

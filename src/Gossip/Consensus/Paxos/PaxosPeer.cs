@@ -47,7 +47,7 @@ internal sealed record PaxosPeer(NodeId Id, NodeEndpoint Address, PeerPresence P
         MayVoteOnDisk && Announcement is { BootstrapIndex: < 0 } announcement && announcement.InferredBootstrapList == Guid.Empty;
 
     /// <summary>Names a node in a message: by its name, if that is known, and by its address.</summary>
-    public static string Describe(NodeId node, NodeEndpoint address) => NodeNames.Find(node) is { } name ? $"{name} at {address}" : $"{address}";
+    public static string Describe(NodeId node, NodeEndpoint address) => NodeNameLookup.Find(node) is { } name ? $"{name} at {address}" : $"{address}";
 
     public override string ToString() => Describe(Id, Address);
 

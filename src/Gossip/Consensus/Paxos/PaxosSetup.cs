@@ -109,7 +109,7 @@ internal sealed record PaxosSetup
 
     public BootstrapTiming BootstrapTiming { get; init; } = new();
 
-    public SuccessionTiming SuccessionTiming { get; init; } = new();
+    public QuorumRecoveryTiming QuorumRecoveryTiming { get; init; } = new();
 
     public VoterTiming VoterTiming { get; init; } = new();
 

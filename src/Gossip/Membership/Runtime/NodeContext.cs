@@ -112,7 +112,7 @@ internal sealed class NodeContext : INodeContext
         };
         Meter.Begin(local.Name);
         Views.Publish(new ClusterView(0, local, [local]));
-        NodeNames.AddSource(Views, id => View.FindName(id) is var (name, generation) ? (name, generation, _state != GossipNodeState.Stopped) : null);
+        NodeNameLookup.AddSource(Views, id => View.FindName(id) is var (name, generation) ? (name, generation, _state != GossipNodeState.Stopped) : null);
         Hooks.ForwardMemberChanges();
     }
 

@@ -22,7 +22,7 @@ internal sealed class VoterNames
         _node = node;
         _table = table;
         _all = stored;
-        NodeNames.AddSource(this, id => NameList.Find(_all, id) is { } name ? (name, 0, false) : null);
+        NodeNameLookup.AddSource(this, id => NameList.Find(_all, id) is { } name ? (name, 0, false) : null);
     }
 
     /// <summary>The names as a <see cref="NameList"/>.</summary>

@@ -32,7 +32,7 @@ internal abstract class GrainStateHandle
     private static Type? InheritedKindOf(LocalGrain grain) => InheritedKinds.GetOrAdd(grain.Instance.GetType(), FindInheritedKind);
 
     private static Type? FindInheritedKind(Type grainClass) =>
-        GrainClassInspector.InheritedStateOf(grainClass) is { } state ? typeof(InheritedState<>).MakeGenericType(state) : null;
+        GrainClassInspector.InheritedStateOf(grainClass) is { } state ? typeof(GrainBaseClassState<>).MakeGenericType(state) : null;
 }
 
 internal abstract class GrainStateHandle<T> : GrainStateHandle
@@ -42,7 +42,7 @@ internal abstract class GrainStateHandle<T> : GrainStateHandle
     public override object? Read(Serializer serializer, byte[] bytes) => serializer.Deserialize<GrainState<T>>(bytes)!.State;
 }
 
-internal sealed class FacetState<T>(IPersistentState<T> facet, string name) : GrainStateHandle<T>
+internal sealed class InjectedPersistentState<T>(IPersistentState<T> facet, string name) : GrainStateHandle<T>
 {
     public override string Name => name;
 
@@ -51,7 +51,7 @@ internal sealed class FacetState<T>(IPersistentState<T> facet, string name) : Gr
     public override object Facet => facet;
 }
 
-internal sealed class InheritedState<T>(Grain<T> grain) : GrainStateHandle<T>
+internal sealed class GrainBaseClassState<T>(Grain<T> grain) : GrainStateHandle<T>
 {
     /// <summary>The protected property that Orleans documents for subclasses.</summary>
     private static readonly PropertyInfo? State = typeof(Grain<T>).GetProperty("State", BindingFlags.Instance | BindingFlags.NonPublic);

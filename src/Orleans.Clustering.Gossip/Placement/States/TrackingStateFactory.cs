@@ -28,7 +28,7 @@ internal sealed class TrackingStateFactory(IPersistentStateFactory inner, LocalG
     {
         var state = inner.Create<TState>(context, config);
         var grain = grains.FindOrAdd(context);
-        grain.Facets = [.. grain.Facets, new FacetState<TState>(state, config.StateName)];
+        grain.Facets = [.. grain.Facets, new InjectedPersistentState<TState>(state, config.StateName)];
         return state;
     }
 }

@@ -311,7 +311,7 @@ internal sealed class CoordinationNode : EngineHost
             DurableTimeout = TimeSpan.FromSeconds(20),
             VolatileTimeout = TimeSpan.FromSeconds(5),
         },
-        SuccessionTiming = new SuccessionTiming
+        QuorumRecoveryTiming = new QuorumRecoveryTiming
         {
             LossDelay = TimeSpan.FromSeconds(1),
             MissingDelay = TimeSpan.FromSeconds(3),

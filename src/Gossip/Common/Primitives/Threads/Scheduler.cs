@@ -33,7 +33,7 @@ internal sealed class Scheduler
         {
             ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
         }
-        else if (!FallbackWorkItem.TryMake(item))
+        else if (!PoolWorkItemWithFallback.TryMake(item))
         {
             DedicatedThreadPool.Queue(item);
         }

@@ -4,7 +4,7 @@ using Gossip.Silos;
 namespace Gossip.Messaging;
 
 /// <summary>Applies the <see cref="RoutingState"/> of each recipient to a message for a group, so that no start or stop delays or fails it.</summary>
-/// <remarks>This decides which recipients a result lists. <see cref="EnsureHandledRule"/> later decides whether that result is good enough.</remarks>
+/// <remarks>This decides which recipients a result lists. <see cref="SendResultValidator"/> later decides whether that result is good enough.</remarks>
 internal static class GroupDeliveryRule
 {
     /// <summary>Separates the recipients that the sender does not wait for. If there is no other, it does wait, so that no result is empty.</summary>

@@ -82,7 +82,7 @@ public sealed class SendResult
     /// <exception cref="GossipSendException">The check failed. The exception message names each live target that may have missed the message.</exception>
     public void EnsureHandled()
     {
-        if (EnsureHandledRule.FindFailure(this) is { } failure)
+        if (SendResultValidator.FindFailure(this) is { } failure)
         {
             throw new GossipSendException(failure);
         }

@@ -87,7 +87,7 @@ internal sealed class TargetSender(INodeContext host, SiloDirectory silos, Messa
 
         var routing = silos.Routing;
         var counted = GroupDeliveryRule.WithoutIgnoredFailures(result, routing);
-        EnsureHandledRule.RecordView(counted, routing.View);
+        SendResultValidator.RecordView(counted, routing.View);
         return counted;
     }
 

@@ -74,7 +74,7 @@ internal sealed record BootstrapInput(PaxosSetup Setup, HistoryId Parent, IReadO
     public PaxosPeer? UnopenedHolder => Voters is null ? null : Peers.FirstOrDefault(peer => peer.IsPresent && peer.MayHaveUnopenedCopy(Voters));
 
     /// <summary>For a manual recovery: how much longer an automatic successor has precedence.</summary>
-    public TimeSpan RecoveryDelayLeft => Setup.SuccessionTiming.RecoveryDelay - Loss.ProvenFor;
+    public TimeSpan RecoveryDelayLeft => Setup.QuorumRecoveryTiming.RecoveryDelay - Loss.ProvenFor;
 
     /// <summary>For an inferred list: whether a seed reports a list of just this node's seeds.</summary>
     public bool SeedsHaveOwnList => PresentSeeds.Any(peer => HasList(peer.Announcement!, KnownBootstrapNodes!.Id));

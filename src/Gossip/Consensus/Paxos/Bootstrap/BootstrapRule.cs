@@ -21,7 +21,7 @@ internal static class BootstrapRule
     }
 
     /// <summary>Waits until a proof has held for a while. A lost voter may have been replaced, with gossip about that still spreading.</summary>
-    public static BootstrapReason? AwaitProof(QuorumLoss loss, SuccessionTiming timing) => loss switch
+    public static BootstrapReason? AwaitProof(QuorumLoss loss, QuorumRecoveryTiming timing) => loss switch
     {
         { HasVotedForSuccessor: true } => null,
         { IsProven: false } => BootstrapReason.LossUnproven,
@@ -44,7 +44,7 @@ internal static class BootstrapRule
     };
 
     private static BootstrapReason? AwaitProof(BootstrapInput facts) =>
-        facts.IsManual || facts.Parent.IsNone ? null : AwaitProof(facts.Loss, facts.Setup.SuccessionTiming);
+        facts.IsManual || facts.Parent.IsNone ? null : AwaitProof(facts.Loss, facts.Setup.QuorumRecoveryTiming);
 
     private static BootstrapReason? HasSlot(BootstrapInput facts) => facts.Slots is null ? BootstrapReason.NoSlot : null;
 

@@ -74,7 +74,7 @@ internal static class BootstrapText
         _ => throw new UnreachableException(),
     };
 
-    /// <summary>Describes a result of <see cref="BootstrapRule.AwaitProof(QuorumLoss, SuccessionTiming)"/>.</summary>
+    /// <summary>Describes a result of <see cref="BootstrapRule.AwaitProof(QuorumLoss, QuorumRecoveryTiming)"/>.</summary>
     public static string DescribeProof(BootstrapReason reason, QuorumLoss loss, string register) => reason switch
     {
         BootstrapReason.LossUnproven => "most voters may still return",

@@ -56,7 +56,7 @@ internal sealed class Bootstrapper(PaxosContext context, EpochFollower follower,
     {
         get
         {
-            if (BootstrapRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is { } reason)
+            if (BootstrapRule.AwaitProof(Loss, context.Setup.QuorumRecoveryTiming) is { } reason)
             {
                 return BootstrapText.DescribeProof(reason, Loss, context.Setup.Name);
             }
@@ -105,7 +105,7 @@ internal sealed class Bootstrapper(PaxosContext context, EpochFollower follower,
         }
 
         Loss = Evidence.Assess(now, voters);
-        if (BootstrapRule.AwaitProof(Loss, context.Setup.SuccessionTiming) is not null || IsLeftToOperator)
+        if (BootstrapRule.AwaitProof(Loss, context.Setup.QuorumRecoveryTiming) is not null || IsLeftToOperator)
         {
             _succession = null;
         }

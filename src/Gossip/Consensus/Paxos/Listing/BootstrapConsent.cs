@@ -74,7 +74,7 @@ internal sealed class BootstrapConsent(PaxosContext context)
 
         if (now >= _askAt)
         {
-            _askAt = now + context.Setup.SuccessionTiming.RetryInterval;
+            _askAt = now + context.Setup.QuorumRecoveryTiming.RetryInterval;
             var request = new RegisterCopyRequest(WantsValue: false) { Register = new RegisterId(facts.Plan, 0), Tag = _poll.Tag };
             foreach (var peer in facts.Unconsenting.Where(static peer => peer.Announcement is not null))
             {

@@ -45,7 +45,7 @@ internal sealed class LocalCopy(PaxosContext context)
         context.HistoryId.Incarnation,
         context.Configuration!,
         ++_lastSearchTag,
-        context.Setup.SuccessionTiming,
+        context.Setup.QuorumRecoveryTiming,
         DescribeCopy(now, context.HistoryId.Incarnation, withValue: true));
 
     private RegisterCopy DescribeCopy(Instant now, Guid incarnation, bool withValue)

@@ -10,7 +10,7 @@ namespace Gossip.Paxos;
 /// <remarks>
 /// The search never goes on without a present member that may have a later copy, however slow that member is. <see cref="Awaited"/> names it.
 /// </remarks>
-internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters, ulong tag, SuccessionTiming timing, RegisterCopy own)
+internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters, ulong tag, QuorumRecoveryTiming timing, RegisterCopy own)
 {
     private readonly HashSet<NodeId> _asked = [];
     private readonly Dictionary<NodeId, RegisterCopy> _copies = new() { [own.From.Node] = own };
@@ -38,7 +38,7 @@ internal sealed class RegisterCopySearch(Guid incarnation, Configuration voters,
         $"{peer} {(peer.Announcement is null ? "is still opening" : "has not sent its copy of")} the {register}, and may have the latest data. "
         + "Wait for it, or stop that node if it is stuck";
 
-    /// <summary>Whether the search has made no progress for <see cref="SuccessionTiming.CopyTimeout"/>.</summary>
+    /// <summary>Whether the search has made no progress for <see cref="QuorumRecoveryTiming.CopyTimeout"/>.</summary>
     public bool IsStalled(Instant now) => now >= _deadline;
 
     public bool ExpectsAnswer(Instant now) => Awaited is not null && !IsStalled(now);

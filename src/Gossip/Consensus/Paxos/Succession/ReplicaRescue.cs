@@ -44,7 +44,7 @@ internal sealed class ReplicaRescue(PaxosContext context, LocalCopy localCopy)
         {
             Search = localCopy.BeginSearch(now);
             Search.SkipsSilent = true;
-            _nextSearch = now + context.Setup.SuccessionTiming.RetryInterval;
+            _nextSearch = now + context.Setup.QuorumRecoveryTiming.RetryInterval;
         }
 
         var partners = context.Peers.Values

@@ -126,7 +126,7 @@ public sealed class ClusterView
                 members.Where(member => member.State is MemberState.Alive or MemberState.Suspect && (tag.Length == 0 || member.HasTag(tag)))),
             Members);
 
-    /// <summary>Looks up a name for <see cref="NodeNames"/>.</summary>
+    /// <summary>Looks up a name for <see cref="NodeNameLookup"/>.</summary>
     internal (string Name, ulong Generation)? FindName(NodeId id)
     {
         if (Find(id) is { OwnName: not null } member)

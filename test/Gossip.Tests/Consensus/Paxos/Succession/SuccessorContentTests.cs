@@ -89,7 +89,7 @@ public sealed class SuccessorContentTests
     public void Search_waits_for_a_slow_member_and_for_its_later_copy()
     {
         var search = new RegisterCopySearch(
-            LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), Tells(2, default, 1));
+            LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new QuorumRecoveryTiming(), Tells(2, default, 1));
         var (slow, later, hours) = (LonelyEngine.Here(3), Tells(3, default, 2), 0);
 
         Assert.All([Update(), Update(), Update()], Assert.Null);
@@ -111,7 +111,7 @@ public sealed class SuccessorContentTests
 
     private static RegisterCopy? Search(RegisterCopy own, RegisterCopy other)
     {
-        var search = new RegisterCopySearch(LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new SuccessionTiming(), own);
+        var search = new RegisterCopySearch(LonelyEngine.HistoryId.Incarnation, LonelyEngine.Value.Configuration, 1, new QuorumRecoveryTiming(), own);
         PaxosPeer[] peers = [LonelyEngine.Here(2), LonelyEngine.Here(3)];
         Assert.Null(search.Update(Instant.Zero, peers, [], fetch: true));
         Assert.True(search.OnReply(other));

@@ -20,7 +20,7 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
         SilenceTimeout = TimeSpan.FromSeconds(2),
     };
 
-    private static readonly SuccessionTiming Successions = new()
+    private static readonly QuorumRecoveryTiming Successions = new()
     {
         LossDelay = TimeSpan.FromSeconds(1),
         MissingDelay = TimeSpan.FromSeconds(3),
@@ -277,7 +277,7 @@ internal sealed class RegisterNode(RegisterWorld world, int index, NodeId id, bo
             ProposerTiming = new ProposerTiming { SessionRetention = world.Setup.SessionRetention },
             BootstrapTiming = world.Setup.Founding,
             VoterTiming = Seats,
-            SuccessionTiming = Successions,
+            QuorumRecoveryTiming = Successions,
             TransferTiming = Transfers,
         };
     }

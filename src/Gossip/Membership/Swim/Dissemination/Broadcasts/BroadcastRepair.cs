@@ -242,7 +242,7 @@ internal sealed class BroadcastRepair : IEnginePart
     /// Whether the sender of a received digest lacks a broadcast from an origin. If the digest omits the origin, its sender has none of that origin's
     /// broadcasts.
     /// </summary>
-    private static bool PeerLacksAnyFrom(BroadcastOrigin origin, long digestNumber) =>
+    private static bool PeerLacksAnyFrom(SenderBroadcastLog origin, long digestNumber) =>
         origin.LastComparison.Number != digestNumber || origin.LastComparison.Lacks;
 
     private void Answer(in PacketSource source, Member sender)

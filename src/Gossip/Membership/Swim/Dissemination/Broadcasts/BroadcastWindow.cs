@@ -10,11 +10,11 @@ namespace Gossip.Swim;
 /// <remarks>The kept broadcasts are limited by age, total size and count. When a limit is reached, the oldest ones are evicted.</remarks>
 internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, BroadcastCounters counters)
 {
-    private readonly Dictionary<NodeInstance, BroadcastOrigin> _origins = [];
-    private readonly Queue<BroadcastOrigin> _order = new();
+    private readonly Dictionary<NodeInstance, SenderBroadcastLog> _origins = [];
+    private readonly Queue<SenderBroadcastLog> _order = new();
     private readonly PriorityQueue<RetainedBroadcast, Instant> _byAge = new();
     private readonly List<RetainedBroadcast> _outdated = [];
-    private readonly List<BroadcastOrigin> _activeOrigins = [];
+    private readonly List<SenderBroadcastLog> _activeOrigins = [];
 
     /// <summary>Whether this node keeps broadcasts at all.</summary>
     public bool IsEnabled => retention > TimeSpan.Zero;
@@ -24,9 +24,9 @@ internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, Broadcas
     public int Bytes { get; private set; }
 
     /// <summary>The origins with kept broadcasts. The type is a list, so that enumerating it does not allocate.</summary>
-    public List<BroadcastOrigin> ActiveOrigins => _activeOrigins;
+    public List<SenderBroadcastLog> ActiveOrigins => _activeOrigins;
 
-    public bool TryFind(NodeInstance instance, [NotNullWhen(true)] out BroadcastOrigin? origin) => _origins.TryGetValue(instance, out origin);
+    public bool TryFind(NodeInstance instance, [NotNullWhen(true)] out SenderBroadcastLog? origin) => _origins.TryGetValue(instance, out origin);
 
     /// <summary>Whether this node lacks a broadcast. Returns false if the broadcast is too old to be tracked.</summary>
     public bool IsMissing(NodeInstance instance, ulong sequence) =>
@@ -107,7 +107,7 @@ internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, Broadcas
         }
     }
 
-    private BroadcastOrigin GetOrAddOrigin(NodeInstance instance)
+    private SenderBroadcastLog GetOrAddOrigin(NodeInstance instance)
     {
         if (_origins.TryGetValue(instance, out var origin))
         {
@@ -129,7 +129,7 @@ internal sealed class BroadcastWindow(TimeSpan retention, int maxBytes, Broadcas
             }
         }
 
-        origin = new BroadcastOrigin(instance);
+        origin = new SenderBroadcastLog(instance);
         _origins.Add(instance, origin);
         _order.Enqueue(origin);
         return origin;

@@ -4,7 +4,7 @@ namespace Gossip.Paxos;
 /// The timing of a succession, in which a new register (the successor) replaces one that has lost its majority permanently. The delays do not prove the loss.
 /// They leave time for messages that would disprove it.
 /// </summary>
-internal sealed record SuccessionTiming
+internal sealed record QuorumRecoveryTiming
 {
     /// <summary>
     /// How long a loss must stay proven before a node votes for a successor. This gives gossip time to report a newer list of voters, which would disprove the

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Gossip.AspNetCore;
 
 /// <summary>A subscription, with the number of members that have it and the names of the first few.</summary>
-internal sealed record DashboardTopic(string Pattern, string? QueueGroup, bool HandlesRequests, int Count, ImmutableArray<string> Members)
+internal sealed record SubscriptionViewModel(string Pattern, string? QueueGroup, bool HandlesRequests, int Count, ImmutableArray<string> Members)
 {
     /// <summary>The most subscriptions that an update reads from one member, and the most that it shows. A member can have 131 072.</summary>
     public const int MaxListed = 200;
@@ -11,7 +11,7 @@ internal sealed record DashboardTopic(string Pattern, string? QueueGroup, bool H
     private const int MaxNames = 3;
 
     /// <summary>Lists the subscriptions of all members, those with the most subscribers first.</summary>
-    public static (ImmutableArray<DashboardTopic> Topics, bool HasMore) List(IGossipTopics topics, ClusterView view)
+    public static (ImmutableArray<SubscriptionViewModel> Topics, bool HasMore) List(IGossipTopics topics, ClusterView view)
     {
         var all = view.Present
             .OrderBy(static member => member.Name, StringComparer.Ordinal)
@@ -23,7 +23,7 @@ internal sealed record DashboardTopic(string Pattern, string? QueueGroup, bool H
             .ThenBy(static names => names.Key.Pattern, StringComparer.Ordinal)
             .Take(MaxListed)
             .Select(static names =>
-                new DashboardTopic(names.Key.Pattern, names.Key.QueueGroup, names.Key.HandlesRequests, names.Count(), [.. names.Take(MaxNames)]));
+                new SubscriptionViewModel(names.Key.Pattern, names.Key.QueueGroup, names.Key.HandlesRequests, names.Count(), [.. names.Take(MaxNames)]));
         return ([.. listed], all.Count > MaxListed);
     }
 }

@@ -3,9 +3,9 @@ using Gossip.Primitives;
 namespace Gossip.Swim;
 
 /// <summary>One broadcast that is kept for members that missed it.</summary>
-internal sealed class RetainedBroadcast(BroadcastOrigin origin, ulong sequence, byte[] body, Instant sentAt, bool isLarge)
+internal sealed class RetainedBroadcast(SenderBroadcastLog origin, ulong sequence, byte[] body, Instant sentAt, bool isLarge)
 {
-    public BroadcastOrigin Origin { get; } = origin;
+    public SenderBroadcastLog Origin { get; } = origin;
 
     public ulong Sequence { get; } = sequence;
 
@@ -23,7 +23,7 @@ internal sealed class RetainedBroadcast(BroadcastOrigin origin, ulong sequence, 
 /// Tracks the broadcasts from one origin (one generation of a sending node). Holds the sequence numbers seen so far, and the recent broadcasts that this
 /// node keeps.
 /// </summary>
-internal sealed class BroadcastOrigin(NodeInstance instance)
+internal sealed class SenderBroadcastLog(NodeInstance instance)
 {
     private const int Size = BroadcastLimits.PerOrigin;
 

@@ -5,7 +5,7 @@ using Gossip.Silos;
 namespace Gossip.Messaging;
 
 /// <summary>Decides whether a result passes <see cref="SendResult.EnsureHandled"/>.</summary>
-internal static class EnsureHandledRule
+internal static class SendResultValidator
 {
     /// <summary>The view of each result. It is kept outside of <see cref="SendResult"/>, because programs serialize results.</summary>
     private static readonly ConditionalWeakTable<SendResult, ClusterView> Views = [];

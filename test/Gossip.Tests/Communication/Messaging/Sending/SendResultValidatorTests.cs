@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Gossip.Tests.Messaging;
 
-public sealed class EnsureHandledRuleTests
+public sealed class SendResultValidatorTests
 {
     private static readonly TargetResult Handled = new(Node("handled"), SendOutcome.Handled, null);
     private static readonly TargetResult Dead = Answer.MemberLeft.ToResult(Node("dead")).Targets[0];
@@ -43,7 +43,7 @@ public sealed class EnsureHandledRuleTests
         Assert.Contains("IncludingSelf()", FailureOf(SendResult.WithoutSender), StringComparison.Ordinal);
     }
 
-    private static NodeInstance Node(string name) => new(NodeId.Derive(nameof(EnsureHandledRuleTests), name), 1);
+    private static NodeInstance Node(string name) => new(NodeId.Derive(nameof(SendResultValidatorTests), name), 1);
 
     private static string FailureOf(SendResult result) => Assert.Throws<GossipSendException>(result.EnsureHandled).Message;
 }

@@ -6,16 +6,16 @@ namespace Gossip.Primitives;
 /// An item that the thread pool may run, and that a worker runs if the pool has not begun it within 20 ms. A busy node's pool threads are awake, while a
 /// worker must be woken first. In measurements, always using workers cost locks a tenth to a quarter of their rate.
 /// </summary>
-internal sealed class FallbackWorkItem : IThreadPoolWorkItem
+internal sealed class PoolWorkItemWithFallback : IThreadPoolWorkItem
 {
     private static readonly TimeSpan WithdrawalDelay = TimeSpan.FromMilliseconds(20);
-    private static readonly ConcurrentQueue<FallbackWorkItem> Open = new();
+    private static readonly ConcurrentQueue<PoolWorkItemWithFallback> Open = new();
     private static readonly WorkItem Withdrawal = new(WithdrawAll);
     private static int _isWithdrawalDue;
 
     private IThreadPoolWorkItem? _item;
 
-    private FallbackWorkItem(IThreadPoolWorkItem item) => _item = item;
+    private PoolWorkItemWithFallback(IThreadPoolWorkItem item) => _item = item;
 
     /// <summary>Offers an item if the pool seems to be prompt: it runs the caller, and has no backlog.</summary>
     public static bool TryMake(IThreadPoolWorkItem item)
@@ -25,7 +25,7 @@ internal sealed class FallbackWorkItem : IThreadPoolWorkItem
             return false;
         }
 
-        var offer = new FallbackWorkItem(item);
+        var offer = new PoolWorkItemWithFallback(item);
         ThreadPool.UnsafeQueueUserWorkItem(offer, preferLocal: false);
         Open.Enqueue(offer);
         if (Interlocked.Exchange(ref _isWithdrawalDue, 1) == 0)

@@ -6,7 +6,7 @@ namespace Gossip.Primitives;
 /// Finds the name of a node in the views of the nodes in this process, so that text can name a node of which it has only the id. Names are only shown.
 /// No decision, key or stored value may depend on one, because a node chooses its own name, and the name may not have arrived yet.
 /// </summary>
-internal static class NodeNames
+internal static class NodeNameLookup
 {
     private static readonly ConditionalWeakTable<object, Func<NodeId, (string Name, ulong Generation, bool IsLive)?>> Sources = [];
 
