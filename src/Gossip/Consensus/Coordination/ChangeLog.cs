@@ -41,6 +41,9 @@ internal sealed class ChangeLog
     /// <summary>The size of all changes and of the values that they replaced, since this process loaded the log. It is not encoded.</summary>
     public long Turnover { get; }
 
+    /// <summary>The number of those changes.</summary>
+    public long AddedCount { get; private init; }
+
     public ImmutableArray<StoredChange> All => Added.IsEmpty ? _changes : Without(0, ListAdded());
 
     /// <summary>The changes since the last <see cref="Trim"/>, which moves those of a whole batch into the array in one step.</summary>
@@ -111,7 +114,12 @@ internal sealed class ChangeLog
         var size = SizeOf(change);
         var replacedSize = replaced?.Value.Length ?? 0;
         var bytes = Bytes + size + (replaced?.Version > StartVersion ? replacedSize : 0);
-        return new(StartVersion, _changes, bytes, _dropped, Turnover + size + replacedSize) { Added = Added.Push(change), BeforeJump = BeforeJump };
+        return new(StartVersion, _changes, bytes, _dropped, Turnover + size + replacedSize)
+        {
+            Added = Added.Push(change),
+            AddedCount = AddedCount + 1,
+            BeforeJump = BeforeJump,
+        };
     }
 
     /// <summary>Drops the oldest changes until the log is within its limits. <paramref name="store"/> has the entries whose values do not count.</summary>
@@ -132,7 +140,11 @@ internal sealed class ChangeLog
             dropped.Add(change.Key, change.Version);
         }
 
-        return new ChangeLog(startVersion, Without(count, added), bytes, dropped, Turnover) { BeforeJump = count == 0 ? BeforeJump : null };
+        return new ChangeLog(startVersion, Without(count, added), bytes, dropped, Turnover)
+        {
+            AddedCount = AddedCount,
+            BeforeJump = count == 0 ? BeforeJump : null,
+        };
     }
 
     /// <summary>Gets the latest changes that fit in a state that is encoded whole, and has <paramref name="freeBytes"/> left.</summary>

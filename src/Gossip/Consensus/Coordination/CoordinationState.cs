@@ -65,6 +65,8 @@ internal sealed record CoordinationState : IRegisterState
 
     public long Height => Version;
 
+    long IRegisterState.Steps => Version + Store.Log.AddedCount;
+
     public int DirectoryVersion => BacklogLimit > 0 ? ReplicaIdentity.QueuesVersion : ReplicaIdentity.SmallVersion;
 
     /// <summary>The number of batches kept for lagging voters. A large state is costly to send whole, so only their total size limits its batches.</summary>

@@ -33,6 +33,9 @@ internal interface IRegisterState
     /// <summary>The version number of the state. It never decreases, and it increases with every change that users can observe.</summary>
     long Height { get; }
 
+    /// <summary>A number that rises with each change, and with each edit within one. Differences estimate the work of a replay. It is not stored.</summary>
+    long Steps => Height;
+
     /// <summary>Creates the change that copies this state into a successor: the new, empty register that replaces a lost one.</summary>
     /// <param name="above">
     /// The greatest <see cref="Height"/> that any reachable member saw in the lost register. The successor's height must be far above this number, because the

@@ -7,6 +7,9 @@ namespace Gossip.Paxos;
 /// <summary>A replica's log and checkpoint, and the steps that replace them. <see cref="DiskStorage"/> decides when to take each step.</summary>
 internal sealed class ReplicaFiles : IDisposable
 {
+    /// <summary>Replaying a round takes about as long as this many edits.</summary>
+    private const int RoundSteps = 3;
+
     private readonly StorageDirectory _directory;
     private readonly RecordFormat _format;
     private readonly FlushWatermark _mark;
@@ -14,6 +17,11 @@ internal sealed class ReplicaFiles : IDisposable
     private LogFile _log;
     private FileList? _files; // null in a directory of version 1
     private long _checkpointBytes;
+
+    // The steps of the latest state, of the checkpoint in the background, and of the last complete one. After a start that is unknown, so one comes early.
+    private long _steps;
+    private long _stepsOfBegun;
+    private long _stepsOfCheckpoint;
 
     public ReplicaFiles(StorageDirectory directory, RecordFormat format, StorageContents contents, long minLogBytes)
     {
@@ -35,7 +43,7 @@ internal sealed class ReplicaFiles : IDisposable
     /// <summary>Whether the directory has the layout <see cref="ReplicaIdentity.LargeVersion"/>.</summary>
     public bool IsLarge => _files is not null;
 
-    public LogLimits Limits => new(_minLogBytes, _checkpointBytes, IsLarge);
+    public LogLimits Limits => new(_minLogBytes, _checkpointBytes, IsLarge, Math.Abs(_steps - _stepsOfCheckpoint));
 
     /// <summary>Appends records to the log. Returns false if they do not fit a directory of version 1, so that a checkpoint must take their place.</summary>
     public bool TryAppend(IReadOnlyList<AcceptorRecord> records, CheckpointRecord state, CheckpointRecord durable)
@@ -62,6 +70,7 @@ internal sealed class ReplicaFiles : IDisposable
             _log.Append(frame.Bytes.AsMemory(0, size), preallocates: true);
         }
 
+        _steps = StepsOf(state);
         return true;
     }
 
@@ -82,6 +91,8 @@ internal sealed class ReplicaFiles : IDisposable
         }
 
         SwitchTo(next);
+        _steps = StepsOf(state);
+        _stepsOfCheckpoint = _steps;
         _directory.DeleteFiles((_, number) => number < next.Number);
     }
 
@@ -93,6 +104,7 @@ internal sealed class ReplicaFiles : IDisposable
         _directory.WriteCheckpoint(next.Number, next.Sequence, files.Encode());
         SwitchTo(next);
         _files = files;
+        _stepsOfBegun = StepsOf(state);
         Checkpoints.Begin(state, next, run, onFailed);
     }
 
@@ -108,6 +120,7 @@ internal sealed class ReplicaFiles : IDisposable
         {
             _files = files;
             _checkpointBytes = files.Checkpoint.Bytes;
+            _stepsOfCheckpoint = _stepsOfBegun;
         }
     }
 
@@ -122,6 +135,8 @@ internal sealed class ReplicaFiles : IDisposable
 
     private static bool HasLargeValue(IReadOnlyList<AcceptorRecord> records, CheckpointRecord state) =>
         LargeRecord.IsNeededFor(state) || records.Any(static record => record is AcceptRecord { Value.State.IsLarge: true });
+
+    private long StepsOf(CheckpointRecord state) => (RoundSteps * _log.Sequence) + (state.Value?.State.Steps ?? 0);
 
     private StoredFile CreateNextLog()
     {

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Gossip.Tests.Paxos.Storage;
 
-/// <summary>The size at which a checkpoint replaces the log. All sizes are multiples of the last checkpoint.</summary>
+/// <summary>The size at which a checkpoint replaces the log. In version 1, all sizes are multiples of the last checkpoint.</summary>
 [Real]
 public sealed class LogLimitTests
 {
@@ -31,5 +31,25 @@ public sealed class LogLimitTests
 
         Assert.InRange(longest, limit * 9 / 10, limit);
         Assert.Equal(1, voter.Version);
+    }
+
+    [Theory]
+    [InlineData(128, 10, 1, 3)]
+    [InlineData(1, 1000, 6, 10)]
+    [InlineData(1, 100_000, 15, 17)]
+    public async Task Small_store_waits_longer_for_its_checkpoint_the_fewer_edits_its_log_has(int edits, int size, int leastMiB, int mostMiB)
+    {
+        await using var voter = new StoredVoter();
+        await voter.OpenAsync((int)LogLimits.DefaultMinBytes, RecordFormat.UsualFrameBytes);
+        await voter.InstallAsync(StoredVoter.Large(count: 10));
+        var keys = Enumerable.Range(0, edits).Select(static i => $"key/{i}");
+        var change = OperationFormat.Encode(new WriteStore([], [.. keys.Select(key => new SetEntry(key, PayloadKind.Bytes, new byte[size]))]));
+
+        while (!voter.IsCheckpointPending)
+        {
+            await voter.ApplyAsync(change);
+        }
+
+        Assert.InRange(voter.SizeOf("log-*"), leastMiB << 20, mostMiB << 20);
     }
 }

@@ -128,10 +128,13 @@ internal sealed class StoredVoter : IAsyncDisposable
     public Task BindAsync() => AppendAsync(new BindRecord(Self.ReplicaId, Self, RegisterValue.CreateInitial(Configuration.Of(0, [Self]), Values.States.Empty)));
 
     /// <summary>Accepts a batch that writes one of ten entries.</summary>
-    public Task WriteAsync(int size = 200)
+    public Task WriteAsync(int size = 200) => ApplyAsync(Set($"k{_writes % 10}", size, (byte)++_writes));
+
+    /// <summary>Accepts a batch with one change.</summary>
+    public Task ApplyAsync(byte[] change)
     {
         var evaluation = new BatchEvaluator(Acceptor.Value!);
-        Assert.True(evaluation.ApplyMaintenance(Set($"k{_writes % 10}", size, (byte)++_writes)));
+        Assert.True(evaluation.ApplyMaintenance(change));
         var (batch, value) = evaluation.Finish(default, [], []);
         return AppendAsync(Accept(new ValueDelta(Acceptor.Value!.Position, [batch], null, value.Position)) with { Value = value });
     }
