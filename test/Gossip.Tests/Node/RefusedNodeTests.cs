@@ -135,7 +135,7 @@ public sealed class RefusedNodeTests
         },
         {
             "a host of 0.13",
-            options => options.Features = (Swim.NodeFeatures)0xFFF,
+            options => options.Features = (Gossip.Swim.NodeFeatures)0xFFF,
             _ => { },
             JoinFailure.VersionMismatch,
             "Update all nodes to 0.14 first",
