@@ -51,7 +51,7 @@ public sealed class WorldTests(WorldProcess world) : IClassFixture<WorldProcess>
     [InlineData("scripts one-to-three", "trusted-directories", "never")]
     [InlineData("scripts two-disks-lost", "automatic-recovery", "never")]
     [InlineData("scripts one-of-two-disks-lost", "one-voter", "two-disks")]
-    [InlineData("scripts stop-together", "hasty-stop", "recovery")]
+    [InlineData("scripts 1 6 stop-together", "hasty-stop", "recovery")]
     [InlineData("scripts crowded-machine", "zones-hide-machines", "zones")]
     [InlineData("scripts entries-without-directories", "accepted-loss", "lasting")]
     [InlineData("outages 380052588 1", "short-lease", "locks-stay")]
