@@ -181,10 +181,7 @@ internal sealed class RandomValues(ulong seed)
     private TableVersion Version() => new(Small(), Number());
 
     private Sessions SomeSessions() => Some(Instance).Aggregate(Sessions.None, (all, id) =>
-        all.With(id, new Session(Bits(), SomeResults(), Unknown())));
-
-    private ImmutableArray<SessionResult> SomeResults() =>
-        [.. Some(() => new SessionResult(Bits(), Bytes())).DistinctBy(static result => result.Sequence).OrderBy(static result => result.Sequence)];
+        all.With(id, new Session(Bits(), Some(() => new SessionResult(Bits(), Bytes())), Unknown())));
 
     private ValueDelta Delta() => new(Position(), Some(Batch), Maybe(Value), Position());
 
