@@ -33,6 +33,9 @@ public sealed class FolderTests : IDisposable
         await network.AddAddressAsync(Address);
         string[] own = ["--option", $"BindAddress={Address}:11511", "--option", $"Table:DataDirectory={Path.Combine(_folder.FullName, "table")}"];
         await using var member = network.Start(Tool, ["agent", "--config", WriteSettings("silo"), .. own]);
+
+        // A tool that comes first says that it reaches no member of the cluster, which is one of the refusals.
+        await member.WhenAsync($"runs at {Address}");
         var settings = WriteSettings(program);
         Assert.Null(await FindFaultAsync(network, settings, ["table", "init", "--nodes", "1"], mustSucceed: true));
         Assert.Null(await FindFaultAsync(network, settings, ["doctor"], mustSucceed: true));
